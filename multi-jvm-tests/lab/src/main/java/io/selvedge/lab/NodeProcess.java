@@ -156,5 +156,6 @@ public final class NodeProcess {
                     "-XX:TieredStopAtLevel=1",
                     "-XX:ReservedCodeCacheSize=32m",
                     "-XX:+UseCompactObjectHeaders",
-                    "--sun-misc-unsafe-memory-access=allow");
+                    "--sun-misc-unsafe-memory-access=allow",
+                    "--enable-native-access=ALL-UNNAMED");
 }

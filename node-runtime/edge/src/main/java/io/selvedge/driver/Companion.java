@@ -57,11 +57,6 @@ public final class Companion implements AutoCloseable {
         return line.toString();
     }
 
-    /** Whether more was said already. */
-    public boolean hasMore() throws IOException {
-        return lines.ready();
-    }
-
     @Override
     public void close() {
         process.destroyForcibly();

@@ -353,7 +353,7 @@ public final class Node implements AutoCloseable {
         private void onUnanswered(Runnable listener) {
             var unanswered = new Unanswered(new Commands(List.of()));
             unanswered.onSign(listener);
-            kernel.onWord(Unanswered.SIGN, unanswered::heard);
+            kernel.onUsedUp(Unanswered.NAME, unanswered::heard);
             kernel.onChange(unanswered::watch);
             unanswered.watch();
         }

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
@@ -24,10 +25,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Tells when anybody took something of ours from the kernel: a device, an address, a route, a rule,
  * an element of the filter; or stopped a device from forwarding, or has a route among ours. By what
- * the kernel says over netlink to ip-monitor(8) and nft(8), of which what this node adds is the
- * most, and no news. Changes that come together are told once, and no more than one a second:
- * whoever is told looks at everything anyway. Where one of the two cannot run, it tells every few
- * seconds, whatever happened.
+ * the kernel says over netlink to ip-monitor(8) and an {@link NftSocket}, of which what this node
+ * adds is the most, and no news. Changes that come together are told once, and no more than one a
+ * second: whoever is told looks at everything anyway. Where one of the two cannot run, it tells
+ * every few seconds, whatever happened.
  */
 public final class KernelMonitor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(KernelMonitor.class);
@@ -43,17 +44,8 @@ public final class KernelMonitor implements AutoCloseable {
     /** What ends sooner is not started again for as long. */
     private static final Duration LIVES = Duration.ofMinutes(2);
 
-    /**
-     * nft(8) keeps the tables of all owners in memory while it listens, which may be those of tens
-     * of thousands of services.
-     */
-    private static final List<String> NFT =
-            List.of("prlimit", "--data=" + (32 << 20), "nft", "monitor");
-
-    private static final Pattern OURS = Pattern.compile("delete .* inet selvedge(?: .*)?");
-
-    private static final Pattern FOREIGN =
-            Pattern.compile("(?:add|insert|replace) (?:rule|chain) (?!inet selvedge).*");
+    /** The filter's table; our others have names that begin so. */
+    private static final String FILTER = "selvedge";
 
     /** A rule of routing that somebody else adds, which may lead our packets away. */
     static final Pattern FOREIGN_WAY =
@@ -68,38 +60,24 @@ public final class KernelMonitor implements AutoCloseable {
     private final Commands commands;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private final List<Runnable> foreignListeners = new CopyOnWriteArrayList<>();
-    private final Map<Pattern, Runnable> words = new ConcurrentHashMap<>();
+    private final Map<String, Runnable> quotas = new ConcurrentHashMap<>();
     private final Set<Companion> running = ConcurrentHashMap.newKeySet();
     private final AtomicLong changes = new AtomicLong();
+    private final AtomicBoolean due = new AtomicBoolean();
+    private volatile long toldAt = System.nanoTime();
     private volatile boolean closed;
     private volatile long foreignAfter = System.nanoTime();
 
     /**
-     * Listens from now on.
+     * Listens from now on; to nftables in the network namespace of the caller.
      *
      * @param devices the names of ours
      */
     public KernelMonitor(Commands commands, Set<String> devices) {
         this.commands = commands;
         var ours = ours(devices).asMatchPredicate();
-        start(
-                "ip-monitor",
-                IP,
-                line -> {
-                    changes.incrementAndGet();
-                    return hear(FOREIGN_WAY.matcher(line).matches(), ours.test(line));
-                });
-        start(
-                "nft-monitor",
-                NFT,
-                line -> {
-                    words.forEach((word, listener) -> {
-                        if (word.matcher(line).matches()) {
-                            listener.run();
-                        }
-                    });
-                    return hear(isForeignRule(line), isLossOfOurs(line));
-                });
+        start("ip-monitor", () -> listenToIp(ours));
+        start("nft-monitor", this::listenToNft);
     }
 
     /** Lines of {@code ip -o monitor} that say so. */
@@ -131,9 +109,9 @@ public final class KernelMonitor implements AutoCloseable {
         foreignListeners.add(listener);
     }
 
-    /** Runs the listener, likewise, at each line of {@code nft monitor} that is such. */
-    public void onWord(Pattern line, Runnable listener) {
-        words.put(line, listener);
+    /** Runs the listener, likewise, when a quota of the table with this name is used up. */
+    public void onUsedUp(String table, Runnable listener) {
+        quotas.put(table, listener);
     }
 
     /** Grows whenever devices, addresses or routes of this host may have become others. */
@@ -141,22 +119,14 @@ public final class KernelMonitor implements AutoCloseable {
         return changes.get();
     }
 
-    private boolean hear(boolean foreign, boolean loss) {
+    private void hear(boolean foreign, boolean loss) {
         if (foreign && System.nanoTime() - foreignAfter >= 0) {
             foreignAfter = System.nanoTime() + FOREIGN_PAUSE.toNanos();
             foreignListeners.forEach(Runnable::run);
         }
-        return loss;
-    }
-
-    /** What {@code nft monitor} says when a rule or a chain of another's may drop what passed. */
-    static boolean isForeignRule(String line) {
-        return FOREIGN.matcher(line).matches();
-    }
-
-    /** The same when something was taken from our table. */
-    static boolean isLossOfOurs(String line) {
-        return OURS.matcher(line).matches();
+        if (loss) {
+            tellSoon();
+        }
     }
 
     @Override
@@ -165,16 +135,25 @@ public final class KernelMonitor implements AutoCloseable {
         running.forEach(Companion::close);
     }
 
-    private void start(String name, List<String> command, Predicate<String> matters) {
-        Thread.ofPlatform().daemon().name(name).start(() -> stay(name, command, matters));
+    /** Tells of the kernel until that cannot be heard any more. */
+    private interface Listening {
+        void run() throws IOException;
     }
 
-    private void stay(String name, List<String> command, Predicate<String> matters) {
+    private void start(String name, Listening listening) {
+        Thread.ofPlatform().daemon().name(name).start(() -> stay(name, listening));
+    }
+
+    private void stay(String name, Listening listening) {
         long rested = System.nanoTime();
         while (!closed) {
             long started = System.nanoTime();
             if (started - rested >= 0) {
-                listen(command, matters);
+                try {
+                    listening.run();
+                } catch (IOException broken) {
+                    LOG.warn("the kernel is not heard: {}", broken.getMessage());
+                }
                 if (System.nanoTime() - started < LIVES.toNanos() && !closed) {
                     rested = System.nanoTime() + LIVES.toNanos();
                     LOG.warn("{} ended at once; until it runs, all is looked at every 5 s", name);
@@ -186,34 +165,60 @@ public final class KernelMonitor implements AutoCloseable {
     }
 
     /** What changed while nobody listened is unknown, so it begins by telling. */
-    private void listen(List<String> command, Predicate<String> matters) {
-        try (var started = Companion.start(commands, command)) {
+    private void listenToIp(Predicate<String> ours) throws IOException {
+        try (var started = Companion.start(commands, IP)) {
             running.add(started);
-            tell();
+            tellSoon();
             for (var line = started.readLine(); line != null; line = started.readLine()) {
-                if (matters.test(line)) {
-                    LockSupport.parkNanos(SETTLING.toNanos());
-                    drain(started);
-                    tell();
-                    LockSupport.parkNanos(PAUSE.toNanos());
-                }
+                changes.incrementAndGet();
+                hear(FOREIGN_WAY.matcher(line).matches(), ours.test(line));
             }
             running.remove(started);
-        } catch (IOException broken) {
-            LOG.atWarn().setCause(broken).log("the kernel is not heard");
         }
     }
 
-    /** What was said so far; of a flood, no more than what comes within a second. */
-    private static void drain(Companion started) throws IOException {
-        long until = System.nanoTime() + PAUSE.toNanos();
-        while (started.hasMore() && System.nanoTime() - until < 0) {
-            started.readLine();
+    /** After it was closed, until the kernel's next word. */
+    private void listenToNft() throws IOException {
+        try (var socket = new NftSocket()) {
+            tellSoon();
+            for (var events = socket.next(); !closed; events = socket.next()) {
+                if (events == null) {
+                    hear(true, true);
+                    LockSupport.parkNanos(SETTLING.toNanos());
+                } else {
+                    events.forEach(this::heed);
+                }
+            }
+        }
+    }
+
+    private void heed(NftEvent event) {
+        var table = event.table();
+        switch (event.kind()) {
+            case RULED -> hear(!table.startsWith(FILTER), table.equals(FILTER));
+            case REMOVED -> hear(false, table.equals(FILTER));
+            case USED_UP -> quotas.getOrDefault(table, () -> {}).run();
+        }
+    }
+
+    private void tellSoon() {
+        if (due.compareAndSet(false, true)) {
+            long pause = Math.max(SETTLING.toNanos(), toldAt + PAUSE.toNanos() - System.nanoTime());
+            Thread.ofVirtual()
+                    .name("kernel-news")
+                    .start(() -> {
+                        LockSupport.parkNanos(pause);
+                        toldAt = System.nanoTime();
+                        due.set(false);
+                        tell();
+                    });
         }
     }
 
     private void tell() {
         changes.incrementAndGet();
-        listeners.forEach(Runnable::run);
+        if (!closed) {
+            listeners.forEach(Runnable::run);
+        }
     }
 }

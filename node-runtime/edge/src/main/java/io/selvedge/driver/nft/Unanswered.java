@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
-import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,21 +21,15 @@ import org.slf4j.LoggerFactory;
  * none, and others have to notice. Thread-safe.
  */
 public final class Unanswered {
-    public static final String TABLE = "inet selvedge-unanswered";
-
-    /** What {@code nft monitor} says then; the family is that of the packet. */
-    public static final Pattern SIGN =
-            Pattern.compile("add quota \\w+ selvedge-unanswered first .*used [1-9].*");
+    public static final String NAME = "selvedge-unanswered";
+    public static final String TABLE = "inet " + NAME;
 
     private static final Logger LOG = LoggerFactory.getLogger(Unanswered.class);
 
     /** At least between two signs: pods may ask for what is not there, again and again. */
     private static final Duration REST = Duration.ofSeconds(30);
 
-    /**
-     * Before the table is made anew: whoever listens may have just begun, and nft(8) gives up when
-     * a table goes while it reads them all.
-     */
+    /** Before the table is made anew: whoever took it may not be done yet. */
     private static final Duration SETTLING = Duration.ofSeconds(5);
 
     private static final String RULES =

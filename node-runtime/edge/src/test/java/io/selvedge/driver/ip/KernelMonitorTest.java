@@ -4,7 +4,6 @@ package io.selvedge.driver.ip;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
@@ -57,35 +56,5 @@ class KernelMonitorTest {
                 .accepts("50:\tfrom all to 10.244.4.0/24 lookup 77 ")
                 .rejects("90:\tfrom 100.71.0.11 tos 0x14 lookup 222 proto 83 ")
                 .rejects("Deleted 50:\tfrom all to 10.244.4.0/24 lookup 77 ");
-    }
-
-    @Test
-    void aRuleOfAnotherFirewallIsHeardAndOursIsNone() {
-        assertThat(
-                        List.of(
-                                "add rule ip filter FORWARD drop",
-                                "add chain ip filter FORWARD { type filter hook forward priority"
-                                        + " filter; policy drop; }",
-                                "insert rule inet firewalld filter_FORWARD reject"))
-                .allMatch(KernelMonitor::isForeignRule)
-                .noneMatch(KernelMonitor::isLossOfOurs);
-        assertThat(
-                        List.of(
-                                "add rule inet selvedge forward accept",
-                                "add element inet selvedge pairs { 10.1.0.0/16 }",
-                                "delete rule ip filter FORWARD handle 3",
-                                "# new generation 2 by process 5265 (iptables)"))
-                .noneMatch(KernelMonitor::isForeignRule)
-                .noneMatch(KernelMonitor::isLossOfOurs);
-    }
-
-    @Test
-    void whatIsTakenFromOurTableIsHeard() {
-        assertThat(
-                        List.of(
-                                "delete table inet selvedge",
-                                "delete element inet selvedge pairs { 10.1.0.0/16 }",
-                                "delete rule inet selvedge forward handle 7"))
-                .allMatch(KernelMonitor::isLossOfOurs);
     }
 }

@@ -44,8 +44,8 @@ class UnansweredNetnsIT {
     @Test
     void aPodThatIsNotAnsweredIsASign() {
         var unanswered = new Unanswered(node.commands());
-        try (var kernel = new KernelMonitor(node.commands(), Set.of())) {
-            kernel.onWord(Unanswered.SIGN, unanswered::heard);
+        try (var kernel = node.inside(() -> new KernelMonitor(node.commands(), Set.of()))) {
+            kernel.onUsedUp(Unanswered.NAME, unanswered::heard);
             unanswered.onSign(signs::incrementAndGet);
             unanswered.watch();
             await().until(() -> node.exec("nft list tables").contains(Unanswered.TABLE));

@@ -2,13 +2,21 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.testing;
 
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+
 import io.selvedge.driver.Commands;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 
 /** A network namespace of its own for one test; closing it deletes it with all devices. */
 public final class NetworkNamespace implements AutoCloseable {
@@ -60,6 +68,44 @@ public final class NetworkNamespace implements AutoCloseable {
             return commands.attempt(Map.of(), "", List.of(command.split(" ", -1))).exit() == 0;
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
+        }
+    }
+
+    /** Makes something in a thread that is inside, as all are that it starts. */
+    public <T> T inside(Supplier<T> make) {
+        return CompletableFuture.supplyAsync(
+                        () -> {
+                            enter();
+                            return make.get();
+                        },
+                        Thread.ofPlatform()::start)
+                .join();
+    }
+
+    @SuppressWarnings("restricted") // Java has no setns(2)
+    private void enter() {
+        var linker = Linker.nativeLinker();
+        var libc = linker.defaultLookup();
+        try (var arena = Arena.ofConfined()) {
+            int file =
+                    (int)
+                            linker.downcallHandle(
+                                            libc.findOrThrow("open"),
+                                            FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_INT))
+                                    .invoke(arena.allocateFrom(path().toString()), 0);
+            int code =
+                    (int)
+                            linker.downcallHandle(
+                                            libc.findOrThrow("setns"),
+                                            FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT))
+                                    .invoke(file, 0);
+            linker.downcallHandle(libc.findOrThrow("close"), FunctionDescriptor.ofVoid(JAVA_INT))
+                    .invoke(file);
+            if (code != 0) {
+                throw new IOException("setns is refused");
+            }
+        } catch (Throwable failed) {
+            throw new IllegalStateException("cannot enter " + name, failed);
         }
     }
 

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.ip;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.selvedge.node.testing.NetworkNamespace;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What a real kernel says of nftables. */
+class KernelMonitorNetnsIT {
+    private static final String TABLE =
+            """
+            table inet selvedge {
+              set ports { type inet_service; elements = { 1, 2 }; }
+              chain judge { tcp dport @ports accept; }
+            }
+            """;
+
+    private final NetworkNamespace node = NetworkNamespace.create("machine-k");
+    private final AtomicInteger changes = new AtomicInteger();
+    private final AtomicInteger foreign = new AtomicInteger();
+
+    @AfterEach
+    void part() {
+        node.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "delete element inet selvedge ports { 1 }",
+                "flush chain inet selvedge judge",
+                "insert rule inet selvedge judge accept",
+                "add table inet selvedge { flags dormant; }",
+                "flush ruleset"
+            })
+    void whatIsDoneToOurTableIsHeard(String command) {
+        try (var _ = listening()) {
+            node.exec("nft -f -", command);
+
+            await().until(() -> changes.get() > 0);
+            assertThat(foreign).hasValue(0);
+        }
+    }
+
+    @Test
+    void aRuleOfAnotherFirewallIsHeardAndOurElementsAreNoNews() {
+        try (var kernel = listening()) {
+            node.exec("nft -f -", "add element inet selvedge ports { 3 }");
+            node.exec("iptables -A FORWARD -j DROP");
+            node.exec("iptables -F");
+
+            await().until(() -> foreign.get() == 1);
+            awaitRest(kernel);
+            assertThat(changes).hasValue(0);
+        }
+    }
+
+    private KernelMonitor listening() {
+        node.exec("nft -f -", TABLE);
+        var kernel = node.inside(() -> new KernelMonitor(node.commands(), Set.of()));
+        await().until(() -> kernel.changes() > 0);
+        awaitRest(kernel);
+        kernel.onChange(changes::incrementAndGet);
+        kernel.onForeignRule(foreign::incrementAndGet);
+        return kernel;
+    }
+
+    private static void awaitRest(KernelMonitor kernel) {
+        var last = new AtomicLong();
+        await().during(Duration.ofMillis(1_200))
+                .until(() -> last.getAndSet(kernel.changes()) == last.get());
+    }
+}
