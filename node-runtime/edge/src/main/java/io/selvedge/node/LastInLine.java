@@ -10,15 +10,15 @@ import java.util.function.Supplier;
 
 /**
  * Has what only tells of the fabric wait for what makes it, on a machine that has more to do than
- * it can: for a moment, and as long as paths to peers still come up one after the other.
+ * it can: for a moment, and until all peers are reached by paths that stay as they are.
  *
  * @param busy whether the machine has more to do than it can
  * @param paths how peers are reached now
- * @param patience how long paths that do not change are waited for
+ * @param patience for how long they have to
  */
 record LastInLine(BooleanSupplier busy, Supplier<Paths> paths, Duration patience) {
     /** Of all waiting: paths may come and go for ever. */
-    private static final int PATIENCES_MAX = 15;
+    private static final int PATIENCES_MAX = 12;
 
     /** Returns when it is the caller's turn, or the thread was interrupted. */
     void await() {
@@ -28,8 +28,7 @@ record LastInLine(BooleanSupplier busy, Supplier<Paths> paths, Duration patience
             LockSupport.parkNanos(this, patience.toNanos());
             var now = paths.get();
             more =
-                    !now.equals(before)
-                            && !now.complete()
+                    (!now.equals(before) || !now.complete())
                             && !Thread.currentThread().isInterrupted();
             before = now;
         }

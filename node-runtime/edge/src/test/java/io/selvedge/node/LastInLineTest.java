@@ -27,14 +27,15 @@ class LastInLineTest {
 
     @Test
     void onABusyOnePathsComeFirstAsLongAsTheyComeUp() {
-        await(() -> true, NONE, paths(1, false), paths(2, false), paths(3, true));
+        await(() -> true, NONE, paths(1, false), paths(2, true), paths(2, true));
         assertThat(looks).isEqualTo(4);
     }
 
     @Test
-    void pathsThatStandStillAreNotWaitedFor() {
-        await(() -> true, NONE, paths(1, false), paths(1, false), paths(2, false));
-        assertThat(looks).isEqualTo(3);
+    void aConnectorThatIsSlowToAnswerIsWaitedFor() {
+        await(() -> true, NONE, NONE, NONE, paths(1, true), paths(1, true));
+
+        assertThat(looks).isEqualTo(5);
     }
 
     @Test

@@ -17,6 +17,14 @@ public final class Alertness {
 
     private static final int PERIOD_MILLIS_BUSY = 400;
 
+    /**
+     * Between any two probes of a busy node, however many peers it has; each is asked at least so
+     * often.
+     */
+    private static final int GAP_MILLIS_BUSY = 40;
+
+    private static final int PERIOD_MILLIS_MAX = 1_500;
+
     /** Enough probes to tell a path that fell from a probe that was lost. */
     static final int PROBES = 25;
 
@@ -32,6 +40,7 @@ public final class Alertness {
     private long until;
     private int period = PERIOD_MILLIS;
     private boolean ever;
+    private int addresses;
 
     /**
      * With a clock that never jumps.
@@ -49,6 +58,11 @@ public final class Alertness {
      */
     public synchronized int periodMillis() {
         return period;
+    }
+
+    /** Notes that a prober watches so many addresses more, or fewer. */
+    synchronized void count(int more) {
+        addresses += more;
     }
 
     /** Has it run when probing gets fast; that it may be calm again, a prober asks. */
@@ -77,7 +91,13 @@ public final class Alertness {
         if (ever && now < until) {
             return false;
         }
-        period = busy.getAsBoolean() ? PERIOD_MILLIS_BUSY : PERIOD_MILLIS;
+        period =
+                busy.getAsBoolean()
+                        ? Math.clamp(
+                                (long) addresses * GAP_MILLIS_BUSY,
+                                PERIOD_MILLIS_BUSY,
+                                PERIOD_MILLIS_MAX)
+                        : PERIOD_MILLIS;
         long shortest = (long) PROBES * period;
         boolean again = ever && now - until < ALERT_MILLIS;
         long longer = Math.min(2 * (until - since), ALERT_MILLIS_MAX);

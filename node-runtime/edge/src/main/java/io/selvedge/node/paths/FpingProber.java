@@ -160,6 +160,7 @@ public final class FpingProber implements Prober {
         var news = new TreeSet<>(addresses);
         news.removeAll(watched);
         calmly.stream().filter(address -> !asked.contains(address)).forEach(news::add);
+        alertness.count(addresses.size() - watched.size());
         watched = new TreeSet<>(addresses);
         asked = new TreeSet<>(calmly);
         var old = run;

@@ -62,4 +62,13 @@ class AlertnessTest {
         now.addAndGet(1);
         assertThat(alertness.isAlert()).isFalse();
     }
+
+    @Test
+    void aBusyNodeSendsNoMoreProbesForHavingMorePeers() {
+        var busy = new Alertness(() -> 0, () -> true);
+        busy.count(30);
+        busy.raise();
+
+        assertThat(30 * 1_000 / busy.periodMillis()).isEqualTo(25);
+    }
 }
