@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -74,16 +75,30 @@ abstract class MomentCommand implements Callable<Integer> {
     /** What people are shown, in lines that end. */
     abstract String text(Shown answer);
 
-    @Override
-    public Integer call() throws IOException {
+    private boolean isEarly(Shown answer) {
+        return at == null && answer.objects(things).isEmpty() && answer.texts("problems").isEmpty();
+    }
+
+    /** Waits a little for an authority that has just started. */
+    private Shown answer() throws IOException {
         Map<String, String> query =
                 at == null ? Map.of() : Map.of("at", Moments.fromNow().parse(at).toString());
         var answer = new Shown(authority.get(path, query));
-        if (at == null && answer.objects(things).isEmpty() && answer.texts("problems").isEmpty()) {
+        for (int i = 0; i < PATIENCE_SECONDS * 2 && isEarly(answer); i++) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(500));
+            answer = new Shown(authority.get(path, query));
+        }
+        if (isEarly(answer)) {
             throw new CommandException(
                     ExitCode.UNREACHABLE,
                     "the authority has yet to read its journal: ask again soon, or the nodes themselves (selvedge doctor)");
         }
+        return answer;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        var answer = answer();
         output.print(
                 spec.commandLine().getOut(),
                 () -> "as of %s%n%n%s".formatted(answer.time("at"), text(answer)),

@@ -5,13 +5,14 @@ package io.selvedge.command;
 import com.fasterxml.jackson.jr.ob.JSON;
 import java.io.IOException;
 import java.time.Instant;
-import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TimeZone;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -54,7 +55,10 @@ public record Shown(Map<?, ?> fields) {
     }
 
     public static String time(Instant instant) {
-        return LOCAL.format(instant.atZone(ZoneId.systemDefault()));
+        // The rules of a ZoneId are looked for in every jar, which takes a fifth of a command's
+        // time.
+        int offset = TimeZone.getDefault().getOffset(instant.toEpochMilli()) / 1_000;
+        return LOCAL.format(instant.atOffset(ZoneOffset.ofTotalSeconds(offset)));
     }
 
     public boolean flag(String field) {

@@ -28,7 +28,7 @@ final class ExplainedCommands {
         explain(root.getCommandSpec());
         var codes = new LinkedHashMap<String, String>();
         for (var code : ExitCode.values()) {
-            codes.put("%2d".formatted(code.code()), code.meaning());
+            codes.put((code.code() < 10 ? " " : "") + code.code(), code.meaning());
         }
         root.getCommandSpec()
                 .usageMessage()
