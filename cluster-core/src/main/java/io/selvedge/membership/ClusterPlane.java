@@ -9,6 +9,7 @@ import akka.actor.Address;
 import akka.actor.CoordinatedShutdown;
 import akka.cluster.Cluster;
 import akka.cluster.ClusterEvent.CurrentClusterState;
+import akka.cluster.UniqueAddress;
 import akka.pattern.Patterns;
 import com.typesafe.config.Config;
 import io.selvedge.model.Backoff;
@@ -24,7 +25,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -60,7 +60,7 @@ public final class ClusterPlane implements AutoCloseable {
 
     private final ClusterSettings settings;
     private final ClusterTimings timings;
-    private final BooleanSupplier cloudAnswers;
+    private final InReach inReach;
     private final Tenant tenant;
     private final Config config;
 
@@ -83,38 +83,28 @@ public final class ClusterPlane implements AutoCloseable {
     private @Nullable CurrentClusterState seen;
     private long changedNanos;
     private boolean hurrying;
-    private int silentEdges;
+    private Summons summons = new Summons();
 
     private ClusterPlane(
-            ClusterSettings settings,
-            ClusterTimings timings,
-            BooleanSupplier cloudAnswers,
-            Tenant tenant) {
+            ClusterSettings settings, ClusterTimings timings, InReach inReach, Tenant tenant) {
         this.settings = settings;
         this.timings = timings;
-        this.cloudAnswers = cloudAnswers;
+        this.inReach = inReach;
         this.tenant = tenant;
         this.config = ClusterConfig.render(settings, tenant);
         this.backoff = timings.restart();
     }
 
-    /**
-     * Begins to start the plane. It joins nothing before the first {@link #update}.
-     *
-     * @param cloudAnswers whether the fabric plane reaches some cloud node now
-     */
+    /** Begins to start the plane. It joins nothing before the first {@link #update}. */
     public static ClusterPlane start(
-            ClusterSettings settings, ClusterTimings timings, BooleanSupplier cloudAnswers) {
-        return start(settings, timings, cloudAnswers, Tenant.NONE);
+            ClusterSettings settings, ClusterTimings timings, InReach inReach) {
+        return start(settings, timings, inReach, Tenant.NONE);
     }
 
     /** The same, with a tenant in each actor system. */
     public static ClusterPlane start(
-            ClusterSettings settings,
-            ClusterTimings timings,
-            BooleanSupplier cloudAnswers,
-            Tenant tenant) {
-        var plane = new ClusterPlane(settings, timings, cloudAnswers, tenant);
+            ClusterSettings settings, ClusterTimings timings, InReach inReach, Tenant tenant) {
+        var plane = new ClusterPlane(settings, timings, inReach, tenant);
         long poll = timings.pollInterval().toNanos();
         plane.thread.execute(plane::startSystem);
         var _ = plane.thread.scheduleWithFixedDelay(plane::poll, poll, poll, TimeUnit.NANOSECONDS);
@@ -125,10 +115,9 @@ public final class ClusterPlane implements AutoCloseable {
      * Whom to ask for the cluster from now on, as the records say.
      *
      * @param cloud the fabric addresses of all cloud nodes
-     * @param known those of other nodes that may be members
      */
-    public void update(List<IpAddress> cloud, List<IpAddress> known) {
-        var latest = new Seeds(cloud, known);
+    public void update(List<IpAddress> cloud) {
+        var latest = new Seeds(cloud);
         onThread(() -> {
             if (!latest.equals(seeds)) {
                 seeds = latest;
@@ -227,6 +216,10 @@ public final class ClusterPlane implements AutoCloseable {
             var current = new Running(system, Cluster.get(system), System.nanoTime());
             wellNanos = System.nanoTime();
             running = current;
+            summons = new Summons();
+            if (!settings.isCloud()) {
+                Summons.hear(system, by -> onThread(() -> follow(current, by)));
+            }
             system.registerOnTermination(() -> onThread(() -> ended(current)));
             CoordinatedShutdown.get(system)
                     .addTask(
@@ -284,12 +277,7 @@ public final class ClusterPlane implements AutoCloseable {
             return;
         }
         askedNanos = System.nanoTime();
-        var order =
-                seeds.orderFor(
-                        settings.fabricAddress(),
-                        settings.isCloud(),
-                        tenant.mayForm(),
-                        timings.knownSeedsMax());
+        var order = seeds.orderFor(settings.fabricAddress(), settings.isCloud(), tenant.mayForm());
         if (!order.isEmpty()) {
             current.cluster().joinSeedNodes(order.stream().map(this::address).toList());
         }
@@ -307,18 +295,23 @@ public final class ClusterPlane implements AutoCloseable {
         if (!hurrying) {
             hurry();
         }
-        // Whether a tenant may form a cluster changes with time.
-        if (settings.isCloud() && System.nanoTime() - askedNanos > ASK_AGAIN.toNanos()) {
-            join();
-        }
         if (settings.isCloud()) {
-            awaitEdges(current);
+            gather(current);
         } else if (!lostTheCloud(current)) {
             wellNanos = System.nanoTime();
         } else if (System.nanoTime() - wellNanos > timings.rejoinAfter().toNanos()) {
             wellNanos = System.nanoTime();
             restart("the cloud answers but is no member any more; joining afresh");
         }
+    }
+
+    private void gather(Running current) {
+        // Whether a tenant may form a cluster changes with time.
+        if (System.nanoTime() - askedNanos > ASK_AGAIN.toNanos()) {
+            join();
+        }
+        summons.due(current.absent(inReach.edges()), System.nanoTime())
+                .forEach(edge -> Summons.send(current, address(edge)));
     }
 
     private void hurry() {
@@ -332,26 +325,24 @@ public final class ClusterPlane implements AutoCloseable {
             seen = state;
             changedNanos = System.nanoTime();
         }
-        if (current.isInFlux() && System.nanoTime() - changedNanos < HURRY_MAX.toNanos()) {
+        if ((settings.isCloud() || !current.isUp())
+                && current.isInFlux()
+                && System.nanoTime() - changedNanos < HURRY_MAX.toNanos()) {
             current.hurry();
             hurrying = true;
             var _ = thread.schedule(this::hurry, HURRY.toNanos(), TimeUnit.NANOSECONDS);
         }
     }
 
-    private void awaitEdges(Running current) {
-        int before = silentEdges;
-        silentEdges = current.silentEdges().size();
-        if (silentEdges == 0 || silentEdges < before) {
-            wellNanos = System.nanoTime();
-        } else if (System.nanoTime() - wellNanos > timings.downSilentAfter().toNanos()) {
-            wellNanos = System.nanoTime();
-            current.downSilentEdges();
+    private void follow(Running summoned, UniqueAddress by) {
+        if (summoned.equals(running) && summoned.isMember() && !summoned.knows(by)) {
+            backoff = backoff.reset();
+            restart("the cloud has formed a new cluster; joining that");
         }
     }
 
     private boolean lostTheCloud(Running current) {
-        return current.isMember() && !current.reachesCloudMember() && cloudAnswers.getAsBoolean();
+        return current.isMember() && !current.reachesCloudMember() && inReach.cloud();
     }
 
     private void restart(String cause) {
@@ -383,6 +374,7 @@ public final class ClusterPlane implements AutoCloseable {
             ending.system()
                     .actorSelection("/system/remoting-terminator")
                     .tell(Done.getInstance(), ActorRef.noSender());
+            releaseLater(ending); // On a busy machine it may not have begun to wait yet.
         }
     }
 }

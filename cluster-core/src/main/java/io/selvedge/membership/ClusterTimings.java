@@ -8,12 +8,7 @@ import io.selvedge.model.Backoff;
 import java.time.Duration;
 
 /** How patient a cluster plane is: the part of {@code selvedge.cluster} that is not Akka's. */
-public record ClusterTimings(
-        Duration pollInterval,
-        Backoff restart,
-        Duration rejoinAfter,
-        Duration downSilentAfter,
-        int knownSeedsMax) {
+public record ClusterTimings(Duration pollInterval, Backoff restart, Duration rejoinAfter) {
     public ClusterTimings {
         if (pollInterval.isNegative() || pollInterval.isZero()) {
             throw new IllegalArgumentException("selvedge.cluster.poll-interval must be positive");
@@ -29,9 +24,7 @@ public record ClusterTimings(
         return new ClusterTimings(
                 cluster.getDuration("poll-interval"),
                 restart(cluster.getConfig("restart-backoff")),
-                cluster.getDuration("rejoin-after"),
-                cluster.getDuration("down-silent-after"),
-                cluster.getInt("known-seeds-max"));
+                cluster.getDuration("rejoin-after"));
     }
 
     private static Backoff restart(Config backoff) {

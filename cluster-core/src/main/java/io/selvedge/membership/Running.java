@@ -8,16 +8,17 @@ import akka.cluster.Cluster;
 import akka.cluster.InternalClusterAction;
 import akka.cluster.Member;
 import akka.cluster.MemberStatus;
+import akka.cluster.UniqueAddress;
+import io.selvedge.model.IpAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** One life of the actor system {@code selvedge}, and what can be seen from it. Thread-safe. */
 record Running(ActorSystem system, Cluster cluster, long sinceNanos) {
-    private static final Logger LOG = LoggerFactory.getLogger(Running.class);
 
     Duration age() {
         return Duration.ofNanos(System.nanoTime() - sinceNanos);
@@ -25,6 +26,10 @@ record Running(ActorSystem system, Cluster cluster, long sinceNanos) {
 
     boolean isMember() {
         return !cluster.selfMember().status().equals(MemberStatus.removed());
+    }
+
+    boolean isUp() {
+        return cluster.selfMember().status().equals(MemberStatus.up());
     }
 
     /** One that is down is gone, though it counts as reachable while others wait for its end. */
@@ -36,29 +41,21 @@ record Running(ActorSystem system, Cluster cluster, long sinceNanos) {
                                 && !member.status().equals(MemberStatus.down().toString()));
     }
 
-    /**
-     * The members of other data centers that keep this one from being Up. Akka lets the first
-     * member of a data center be Up only once every member has seen it, so one edge that is off
-     * would hold up a lone cloud node that restarted.
-     */
-    List<Member> silentEdges() {
-        if (!isMember() || isAnyUp()) {
-            return List.of();
-        }
-        var seenBy = cluster.state().getSeenBy();
-        return members()
-                .filter(member -> !member.dataCenter().equals(cluster.selfDataCenter()))
-                .filter(member -> !member.status().equals(MemberStatus.down()))
-                .filter(member -> !seenBy.contains(member.address()))
-                .toList();
+    /** Whether this life of a node is a member. */
+    boolean knows(UniqueAddress node) {
+        return members().anyMatch(member -> member.uniqueAddress().equals(node));
     }
 
-    /** An edge that still lives joins afresh. */
-    void downSilentEdges() {
-        for (var member : silentEdges()) {
-            LOG.info("downing {}: it keeps the cloud from being Up", member);
-            cluster.down(member.address());
+    /** Which of these are no members; none while this node is not Up itself. */
+    Set<IpAddress> absent(List<IpAddress> nodes) {
+        if (!isUp()) {
+            return Set.of();
         }
+        var absent = new TreeSet<>(nodes);
+        members()
+                .forEach(member ->
+                        member.address().getHost().map(Host::parse).ifPresent(absent::remove));
+        return absent;
     }
 
     /** Whether members that can be reached have yet to come, to go, or to see that others did. */
@@ -81,12 +78,6 @@ record Running(ActorSystem system, Cluster cluster, long sinceNanos) {
         var daemon = system.actorSelection("/system/cluster/core/daemon");
         daemon.tell(InternalClusterAction.GossipTick$.MODULE$, ActorRef.noSender());
         daemon.tell(InternalClusterAction.LeaderActionsTick$.MODULE$, ActorRef.noSender());
-    }
-
-    private boolean isAnyUp() {
-        return members()
-                .filter(member -> member.dataCenter().equals(cluster.selfDataCenter()))
-                .anyMatch(member -> member.status().equals(MemberStatus.up()));
     }
 
     private Stream<Member> members() {

@@ -11,30 +11,20 @@ import java.util.stream.Stream;
  * nobody else answered.
  *
  * @param cloud the cloud nodes' fabric addresses
- * @param known fabric addresses of other nodes that may be members
  */
-record Seeds(List<IpAddress> cloud, List<IpAddress> known) {
+record Seeds(List<IpAddress> cloud) {
     Seeds {
         cloud = cloud.stream().distinct().sorted().toList();
-        known = known.stream().distinct().sorted().toList();
     }
 
     /**
-     * The order for one node. An edge asks cloud nodes alone and is never in the list, so it never
-     * forms a cluster. The lowest cloud node is first in its own list and forms one if it must and
-     * may; it asks edges too, which hold the old cluster while a lone cloud node restarts.
+     * The order for one node. An edge is in no list: it never forms a cluster, and the cloud never
+     * waits for one. The lowest cloud node is first in its own, and forms one if it must and may.
      */
-    List<IpAddress> orderFor(IpAddress self, boolean isCloud, boolean mayForm, int knownMax) {
+    List<IpAddress> orderFor(IpAddress self, boolean isCloud, boolean mayForm) {
         var others = cloud.stream().filter(address -> !address.equals(self));
-        if (!isCloud) {
-            return others.toList();
-        }
         boolean lowest = cloud.stream().allMatch(address -> self.compareTo(address) <= 0);
-        var asked =
-                known.stream()
-                        .filter(address -> !address.equals(self) && !cloud.contains(address))
-                        .limit(knownMax);
-        var head = lowest && mayForm ? Stream.of(self) : Stream.<IpAddress>empty();
-        return Stream.of(head, others, asked).flatMap(part -> part).toList();
+        return (isCloud && lowest && mayForm ? Stream.concat(Stream.of(self), others) : others)
+                .toList();
     }
 }

@@ -38,9 +38,7 @@ class ClusterConfigTest {
                         new ClusterTimings(
                                 Duration.ofSeconds(1),
                                 Backoff.between(Duration.ofSeconds(1), Duration.ofSeconds(15)),
-                                Duration.ofSeconds(20),
-                                Duration.ofSeconds(10),
-                                16));
+                                Duration.ofSeconds(20)));
     }
 
     @Test

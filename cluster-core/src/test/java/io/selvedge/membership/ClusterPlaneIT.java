@@ -41,10 +41,10 @@ class ClusterPlaneIT {
         log.close();
     }
 
+    /** These edges never leave a cluster by its silence. */
     @Test
-    void edgesJoinTheCloudAndItsRestartsFindTheOldClusterEvenWithAnEdgeGone() throws Exception {
-        var cloud = nodes.start(nodes.cloud(CLOUD1));
-        cloud.update(CLOUD, EDGES);
+    void edgesJoinTheCloudAndFollowItsRestartsEvenWithAnEdgeGone() throws Exception {
+        var cloud = nodes.startCloud(EDGES);
         var edge1 = edge(EDGE1, "plant-a");
         var edge2 = edge(EDGE2, "plant-b");
         awaitAllUp(cloud, edge1, edge2);
@@ -61,24 +61,22 @@ class ClusterPlaneIT {
         cloud.close();
         await().atMost(Duration.ofSeconds(20))
                 .until(() -> cloud.uptime().isZero() && edge2.uptime().isZero());
-        var fresh = nodes.start(nodes.cloud(CLOUD1));
-        fresh.update(CLOUD, EDGES);
+        var fresh = nodes.startCloud(EDGES);
         awaitAllUp(fresh, edge1);
-        assertThat(edge1.uptime()).as("the edge kept its membership").isGreaterThan(before);
     }
 
     @Test
     void strangersAreRefusedWhileTheClusterGrows() throws Exception {
         var cloud = nodes.start(nodes.cloud(CLOUD1));
-        cloud.update(CLOUD, List.of());
+        cloud.update(CLOUD);
         var otherAuthority = nodes.stores(TestNodes.newAuthority(), EDGE1);
         var stranger = nodes.start(nodes.edge(EDGE1, "plant-a", otherAuthority));
-        stranger.update(CLOUD, List.of());
+        stranger.update(CLOUD);
         log.await("signature check failed|unable to find valid certification path", 3);
 
         var othersAddress = nodes.stores(nodes.authority, EDGE3);
         var impostor = nodes.start(nodes.edge(EDGE2, "plant-b", othersAddress));
-        impostor.update(CLOUD, List.of());
+        impostor.update(CLOUD);
         log.await("No subject alternative names matching IP address 127.0.77.12 found", 2);
 
         var honest = edge(EDGE3, "plant-c");
@@ -105,15 +103,15 @@ class ClusterPlaneIT {
     void anEdgeLeavesAClusterThatTheCloudHasLeft() throws Exception {
         var cloudAnswers = new AtomicBoolean();
         var cloud = nodes.start(nodes.cloud(CLOUD1));
-        cloud.update(CLOUD, List.of());
+        cloud.update(CLOUD);
         var edge = nodes.start(nodes.edge(EDGE1, "plant-a"), cloudAnswers::get);
-        edge.update(CLOUD, List.of());
+        edge.update(CLOUD);
         awaitAllUp(cloud, edge);
 
         cloud.close();
         await().atMost(Duration.ofSeconds(20)).until(() -> cloud.uptime().isZero());
         var fresh = nodes.start(nodes.cloud(CLOUD1));
-        fresh.update(CLOUD, List.of());
+        fresh.update(CLOUD);
         await().atMost(Duration.ofSeconds(40))
                 .untilAsserted(() -> assertThat(seenBy(edge)).contains("(127.0.77.10 Up)"));
         assertThat(fresh.members()).hasSize(1);
@@ -122,13 +120,12 @@ class ClusterPlaneIT {
         awaitAllUp(fresh, edge);
     }
 
-    /** It can not remove what the cloud node was before, and so keeps it out. */
+    /** It can not remove what the cloud node was before, and would keep it out if it were asked. */
     @Test
     void anEdgeWhoseNeighbourIsOffDoesNotKeepTheCloudOut() throws Exception {
-        var cloud = nodes.start(nodes.cloud(CLOUD1));
-        cloud.update(CLOUD, EDGES);
+        var cloud = nodes.startCloud(EDGES);
         var edge = nodes.start(nodes.edge(EDGE1, "plant-a"));
-        edge.update(CLOUD, List.of());
+        edge.update(CLOUD);
         var neighbour = edge(EDGE2, "plant-a");
         awaitAllUp(cloud, edge, neighbour);
 
@@ -136,8 +133,7 @@ class ClusterPlaneIT {
         cloud.close();
         await().atMost(Duration.ofSeconds(20))
                 .until(() -> cloud.uptime().isZero() && neighbour.uptime().isZero());
-        var fresh = nodes.start(nodes.cloud(CLOUD1));
-        fresh.update(CLOUD, EDGES);
+        var fresh = nodes.startCloud(EDGES);
         awaitAllUp(fresh, edge);
     }
 
@@ -145,18 +141,18 @@ class ClusterPlaneIT {
     void aPlaneWaitsForItsAddress() throws Exception {
         var notHere = IpAddress.parse("192.0.2.77");
         var plane = nodes.start(nodes.cloud(notHere));
-        plane.update(List.of(notHere), List.of());
+        plane.update(List.of(notHere));
         log.await("the cluster plane cannot start on 192.0.2.77", 2);
         assertThat(plane.uptime()).isZero();
         assertThat(plane.members()).isEmpty();
         plane.kill();
         plane.close();
-        plane.update(CLOUD, List.of());
+        plane.update(CLOUD);
     }
 
     private ClusterPlane edge(IpAddress address, String site) throws Exception {
         var plane = nodes.start(nodes.edge(address, site), () -> false);
-        plane.update(CLOUD, List.of());
+        plane.update(CLOUD);
         return plane;
     }
 

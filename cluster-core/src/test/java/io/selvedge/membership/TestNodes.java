@@ -19,7 +19,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
-import java.util.function.BooleanSupplier;
 
 /** Cluster planes on loopback addresses inside one JVM, all on one port of their own. */
 final class TestNodes implements AutoCloseable {
@@ -31,9 +30,7 @@ final class TestNodes implements AutoCloseable {
             new ClusterTimings(
                     Duration.ofMillis(200),
                     Backoff.between(Duration.ofMillis(200), Duration.ofSeconds(2)),
-                    Duration.ofSeconds(2),
-                    Duration.ofSeconds(8), // an edge gossips every two
-                    16);
+                    Duration.ofSeconds(2));
 
     private static final SecureRandom RANDOM = new SecureRandom();
 
@@ -77,17 +74,16 @@ final class TestNodes implements AutoCloseable {
         return start(settings, () -> true);
     }
 
-    ClusterPlane start(ClusterSettings settings, BooleanSupplier cloudAnswers) {
-        return start(settings, cloudAnswers, Tenant.NONE);
+    ClusterPlane start(ClusterSettings settings, InReach inReach) {
+        return start(settings, inReach, Tenant.NONE);
     }
 
     ClusterPlane start(ClusterSettings settings, Tenant tenant) {
         return start(settings, () -> true, tenant);
     }
 
-    private ClusterPlane start(
-            ClusterSettings settings, BooleanSupplier cloudAnswers, Tenant tenant) {
-        var plane = ClusterPlane.start(settings, TIMINGS, cloudAnswers, tenant);
+    private ClusterPlane start(ClusterSettings settings, InReach inReach, Tenant tenant) {
+        var plane = ClusterPlane.start(settings, TIMINGS, inReach, tenant);
         planes.add(plane);
         return plane;
     }
@@ -122,5 +118,25 @@ final class TestNodes implements AutoCloseable {
         } catch (IOException noLoopback) {
             throw new IllegalStateException(noLoopback);
         }
+    }
+
+    /** A cloud node that has tunnels to these edges. */
+    ClusterPlane startCloud(List<IpAddress> edges) throws IOException {
+        var plane =
+                start(
+                        cloud(CLOUD1),
+                        new InReach() {
+                            @Override
+                            public boolean cloud() {
+                                return true;
+                            }
+
+                            @Override
+                            public List<IpAddress> edges() {
+                                return edges;
+                            }
+                        });
+        plane.update(List.of(CLOUD1));
+        return plane;
     }
 }

@@ -50,7 +50,7 @@ public final class CloudNode {
                         place.stores());
         this.plane =
                 ClusterPlane.start(settings, ClusterTimings.defaults(), () -> true, new Watched());
-        plane.update(place.all(), List.of());
+        plane.update(place.all());
     }
 
     public ActorSystem system() {

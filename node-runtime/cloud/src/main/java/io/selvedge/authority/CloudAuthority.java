@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -166,7 +167,14 @@ public final class CloudAuthority implements NodeAuthority {
 
     @Override
     public ReportSink reports() {
-        return new EntitySink(entities, InstantSource.system());
+        var sink = new EntitySink(entities, InstantSource.system());
+        // Tunnels may wait for what entities say as they start, and nothing for reports, which come
+        // again.
+        return (node, message) ->
+                feed != null && feed.isBeginning()
+                        ? CompletableFuture.failedFuture(
+                                new IllegalStateException("the authority is starting"))
+                        : sink.hand(node, message);
     }
 
     @Override

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
+import io.selvedge.membership.ClusterSettings;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.node.NodeAuthority;
 import io.selvedge.node.settings.NodeSettings;
@@ -34,6 +35,12 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
                         settings.folders()),
                 host.held(),
                 host.publish());
+    }
+
+    @Override
+    public NodeAuthority rehearse(Path folder, ClusterSettings place, Runnable granted)
+            throws IOException {
+        return AuthorityRehearsal.open(folder, place, granted);
     }
 
     /** What another key signed would be for nobody, and look as if it were done. */

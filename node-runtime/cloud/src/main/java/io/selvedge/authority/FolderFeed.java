@@ -83,8 +83,8 @@ final class FolderFeed implements AutoCloseable {
     private Told said = Told.NOTHING;
     private Map<String, KeptObject> counting = Map.of();
     private @Nullable String taken;
-    private @Nullable String coming;
-    private @Nullable String fulfilled;
+    private volatile @Nullable String coming;
+    private volatile @Nullable String fulfilled;
 
     /**
      * How what is wanted fares.
@@ -169,6 +169,11 @@ final class FolderFeed implements AutoCloseable {
         if (thread != null) {
             thread.interrupt();
         }
+    }
+
+    /** Whether entities are being told what is wanted for the first time, and not for long yet. */
+    boolean isBeginning() {
+        return coming != null && fulfilled == null && running() < BEAT.toNanos();
     }
 
     /** Why somebody who was registered, or is to be, is no node now; empty for others. */

@@ -161,21 +161,21 @@ class CloudAuthorityTest {
     }
 
     @Test
-    void goesOnAndTellsWhatItDecidesWhileOnlyEdgesKeptTheirMembership() throws Exception {
+    void goesOnAndTellsWhatItDecidesAfterARestartWithoutWaitingForEdges() throws Exception {
         Enrolment.run(folders, journal(), new TreeSet<>());
         try (var authority = CloudAuthority.open(parts(), held(Set.of()), published::addAll)) {
             var cloud =
                     plane(ADDRESS, ClusterSettings.CLOUD, Role.CLOUD, stores, authority.tenant());
             var edge = plane(EDGE, "plant-a", Role.EDGE, stores(EDGE), Tenant.NONE);
             try {
-                cloud.update(List.of(ADDRESS), List.of(EDGE));
-                edge.update(List.of(ADDRESS), List.of());
+                cloud.update(List.of(ADDRESS));
+                edge.update(List.of(ADDRESS));
                 await().atMost(SOON).until(() -> isUpWith(cloud, 2) && isUpWith(edge, 2));
                 awaitHistory("edge1", "granted");
                 var life = cloud.uptime();
                 cloud.kill();
                 await().atMost(SOON).until(() -> cloud.uptime().compareTo(life) < 0);
-                await().atMost(SOON).until(() -> isUpWith(cloud, 2));
+                await().atMost(SOON).until(() -> isUpWith(cloud, 1));
                 Files.delete(folders.intent().resolve("communities.yaml"));
                 awaitHistory("line-1", "removed");
             } finally {
@@ -221,7 +221,7 @@ class CloudAuthorityTest {
             var plane =
                     plane(ADDRESS, ClusterSettings.CLOUD, Role.CLOUD, stores, authority.tenant());
             try {
-                plane.update(List.of(ADDRESS), List.of());
+                plane.update(List.of(ADDRESS));
                 act.run(authority);
             } finally {
                 plane.close();

@@ -110,9 +110,7 @@ final class CloudNodeMain {
                         ClusterTimings.defaults(),
                         () -> true,
                         authority.tenant().and(new Watch()));
-        plane.update(
-                List.of(setting("all").split(" ")).stream().map(IpAddress::parse).toList(),
-                List.of());
+        plane.update(List.of(setting("all").split(" ")).stream().map(IpAddress::parse).toList());
         var _ =
                 Executors.newSingleThreadScheduledExecutor(
                                 Thread.ofPlatform().daemon().name("state").factory())

@@ -259,7 +259,7 @@ class DatabaseAwayTest {
         var plane =
                 ClusterPlane.start(
                         settings, ClusterTimings.defaults(), () -> true, authority.tenant());
-        plane.update(List.of(ADDRESS), List.of());
+        plane.update(List.of(ADDRESS));
         return plane;
     }
 

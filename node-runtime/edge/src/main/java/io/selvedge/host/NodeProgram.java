@@ -45,12 +45,12 @@ public record NodeProgram(Path dist) {
         if (cloud) {
             command.add("@" + file("cloud.jvmoptions"));
         }
-        var archive = dist.resolve("node.jsa");
+        var archive = dist.resolve(cloud ? "cloud.jsa" : "node.jsa");
         if (Files.exists(archive)) {
             command.add("-XX:SharedArchiveFile=" + archive);
         }
         command.add("-cp");
-        // The archive was made from the first.
+
         command.add(file(EDGE) + (cloud ? File.pathSeparator + file("cloud.jar") : ""));
         command.addAll(List.of(NodeMain.class.getName(), "node", "--config", config.toString()));
         return command;

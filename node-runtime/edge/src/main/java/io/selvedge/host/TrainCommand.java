@@ -15,6 +15,8 @@ import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
 import com.fasterxml.jackson.jr.ob.JSON;
 import com.typesafe.config.ConfigFactory;
+import io.selvedge.driver.Commands;
+import io.selvedge.driver.ip.KernelMonitor;
 import io.selvedge.fabric.gossip.GossipSettings;
 import io.selvedge.fabric.index.RecordSet;
 import io.selvedge.fabric.node.FabricInput;
@@ -26,6 +28,7 @@ import io.selvedge.jvici.ViciClient;
 import io.selvedge.membership.ClusterPlane;
 import io.selvedge.membership.ClusterSettings;
 import io.selvedge.membership.ClusterTimings;
+import io.selvedge.membership.Tenant;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.membership.Trimmed;
 import io.selvedge.model.IpAddress;
@@ -35,6 +38,7 @@ import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
 import io.selvedge.node.Node;
+import io.selvedge.node.NodeAuthority;
 import io.selvedge.pki.RecordKeys;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -47,6 +51,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -88,10 +93,25 @@ public final class TrainCommand implements Callable<Integer> {
         var started = Instant.now();
         var config = Trimmed.of(ConfigFactory.load("fabric"));
         var fabric = ActorSystem.create(Behaviors.<Void>empty(), "fabric", config);
-        try (var cloud = start(CLOUD, port, ClusterSettings.CLOUD, Role.CLOUD);
-                var edge = start(EDGE, port, "site", Role.EDGE)) {
+        var place = place(CLOUD, port, ClusterSettings.CLOUD, Role.CLOUD);
+        var granted = new CompletableFuture<Boolean>();
+        var provider = NodeAuthority.Provider.find().orElse(null);
+        try (var authority =
+                        provider == null
+                                ? null
+                                : provider.rehearse(
+                                        folder.resolve("authority"),
+                                        place,
+                                        () -> granted.complete(true));
+                var cloud = start(place, authority == null ? Tenant.NONE : authority.tenant());
+                var edge = start(place(EDGE, port, "site", Role.EDGE), Tenant.NONE);
+                var _ = new KernelMonitor(new Commands(List.of()), Set.of())) {
             await(cloud);
             await(edge);
+            if (authority != null) {
+                granted.orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS).join();
+                authority.answer("GET /v1/status");
+            }
             // A node comes to most of them within its first minute.
             OwnClasses.loadWith(Node.class, View.class, ViciClient.class);
             rehearse();
@@ -104,13 +124,16 @@ public final class TrainCommand implements Callable<Integer> {
         return 0;
     }
 
-    private ClusterPlane start(IpAddress address, int port, String dataCenter, Role role)
+    private ClusterSettings place(IpAddress address, int port, String dataCenter, Role role)
             throws IOException {
         var stores = TlsStores.in(folder.resolve(role.toString()));
         var roles = new TreeSet<>(List.of(role));
-        var settings = new ClusterSettings(address, port, dataCenter, roles, stores);
-        var plane = ClusterPlane.start(settings, ClusterTimings.defaults(), () -> true);
-        plane.update(List.of(CLOUD), List.of());
+        return new ClusterSettings(address, port, dataCenter, roles, stores);
+    }
+
+    private static ClusterPlane start(ClusterSettings place, Tenant tenant) {
+        var plane = ClusterPlane.start(place, ClusterTimings.defaults(), () -> true, tenant);
+        plane.update(List.of(CLOUD));
         return plane;
     }
 

@@ -13,6 +13,7 @@ import io.selvedge.membership.Tenant;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
@@ -28,7 +29,6 @@ import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -51,7 +51,7 @@ final class ClusterStarter implements AutoCloseable {
     private static final Backoff BACKOFF =
             Backoff.between(Duration.ofSeconds(1), Duration.ofSeconds(30));
 
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration PATIENCE = Duration.ofSeconds(10);
 
     /** What entities persist while the node ends still reaches the journal. */
     private static final Duration END_WITHIN = Duration.ofSeconds(5);
@@ -125,14 +125,12 @@ final class ClusterStarter implements AutoCloseable {
     }
 
     private static void updateSeeds(ClusterPlane running, View view) {
-        var cloud = new ArrayList<IpAddress>();
-        var known = new ArrayList<IpAddress>();
-        view.grants()
-                .values()
-                .forEach(grant ->
-                        (grant.payload().isEdge() ? known : cloud)
-                                .add(grant.payload().fabricAddress()));
-        running.update(cloud, known);
+        running.update(
+                view.grants().values().stream()
+                        .map(grant -> grant.payload())
+                        .filter(grant -> !grant.isEdge())
+                        .map(NodeGrant::fabricAddress)
+                        .toList());
     }
 
     private void join() {
@@ -235,7 +233,7 @@ final class ClusterStarter implements AutoCloseable {
                     ClusterPlane.start(
                             ClusterSettings.of(identity.grant(), settings.clusterPort(), stores),
                             ClusterTimings.defaults(),
-                            () -> board.fabric().cloudHeard(),
+                            new ReachedPeers(board),
                             tenant);
             plane = started;
             if (latest != null) {

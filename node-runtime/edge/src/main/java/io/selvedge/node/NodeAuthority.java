@@ -3,12 +3,14 @@
 package io.selvedge.node;
 
 import io.selvedge.fabric.record.SignedRecord;
+import io.selvedge.membership.ClusterSettings;
 import io.selvedge.membership.Tenant;
 import io.selvedge.model.RecordKey;
 import io.selvedge.node.report.ReportSink;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
@@ -89,6 +91,16 @@ public interface NodeAuthority extends AutoCloseable {
          * @throws IllegalArgumentException when a setting is wrong, naming it
          */
         NodeAuthority open(NodeSettings settings, Host host) throws IOException;
+
+        /**
+         * Opens one for a fabric of its own making, so that a build can record which classes that
+         * takes.
+         *
+         * @param folder empty
+         * @param granted run when it has granted a node
+         */
+        NodeAuthority rehearse(Path folder, ClusterSettings place, Runnable granted)
+                throws IOException;
 
         static Optional<Provider> find() {
             return ServiceLoader.load(Provider.class).findFirst();

@@ -124,7 +124,7 @@ public final class GatewayActor extends AbstractBehavior<GatewayActor.Command> {
         if (receipt == null) {
             if (failed == null) {
                 LOG.atWarn()
-                        .setCause(answered.failure())
+                        .addKeyValue("cause", String.valueOf(answered.failure()))
                         .log("reports can not be journaled now; their nodes send them again");
             }
             failed = SteadyClock.CLOCK.instant();
