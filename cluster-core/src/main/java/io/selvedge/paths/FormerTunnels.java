@@ -99,10 +99,18 @@ final class FormerTunnels {
                 tunnels.former().stream()
                         .filter(former -> former.id() == tunnels.taking())
                         .filter(former -> !former.connection().equals(connection.name()))
+                        .filter(former -> takesAll(former, peer, tunnels.own()))
                         .filter(former ->
                                 Associations.haveSameKeys(former.connection(), connection.name()))
                         .anyMatch(
                                 former -> former.initiator() || Associations.packetsIn(former) > 0);
         return areHidden ? tunnels.own() : List.of();
+    }
+
+    /** One for the nodes alone, as a backbone's, leaves the packets of pods to what it hides. */
+    private static boolean takesAll(Association former, PeerPlan peer, List<Association> own) {
+        return peer.routes().stream()
+                .filter(route -> Associations.take(own, route.source(), route.to()))
+                .allMatch(route -> Associations.take(List.of(former), route.source(), route.to()));
     }
 }

@@ -362,6 +362,17 @@ class PathLogicTest {
         assertEnds(actions(relay, List.of(late, up(2, connection(2), 0)), 0), 2);
     }
 
+    /** A backbone's, begun before the Community was known, and answered late. */
+    @Test
+    void whatIsHiddenInPartStaysForTheRestGoesByIt() {
+        var nodes = part(1, connection(2)).children().getFirst().remote();
+        var late = with(association(1, former(1).connection(), connection(2), nodes, 1), 9);
+        var both = List.of(late, up(2, connection(2)));
+
+        assertThat(actions(relay, both, 0)).isEmpty();
+        assertEnds(actions(relay, both, FormerTunnels.AGREEMENT_MILLIS), 1);
+    }
+
     private static Association with(Association tunnel, long child) {
         var of = tunnel.children().getFirst();
         var other = new Association.Child(child + 100, of.local(), of.remote(), "c0", "c1", 90, 0);
