@@ -11,7 +11,8 @@ import org.flywaydb.core.api.exception.FlywayValidateException;
 /**
  * The tables of a journal, as the numbered files beside this class make them: {@code h2/V1__*.sql}
  * and {@code postgresql/V1__*.sql}, of equal meaning. A file that was released never changes, and
- * later ones only add, so that nodes of an older version run on beside newer ones.
+ * later ones take no table or column away, so that nodes of an older version run on beside newer
+ * ones.
  */
 final class Schema {
     private Schema() {}
