@@ -58,8 +58,19 @@ public sealed interface Scope extends Comparable<Scope> {
         };
     }
 
+    /**
+     * In the order of their texts, which are not made for the kinds that there are thousands of.
+     */
     @Override
     default int compareTo(Scope other) {
+        if (this instanceof OfNode(var one)
+                && other instanceof OfNode(var another)
+                && one.cluster().equals(another.cluster())) {
+            return one.uid().compareTo(another.uid());
+        }
+        if (this instanceof OfService(var one) && other instanceof OfService(var another)) {
+            return one.compareTo(another);
+        }
         return toString().compareTo(other.toString());
     }
 }

@@ -20,6 +20,16 @@ import org.jspecify.annotations.Nullable;
  * look like another.
  */
 final class CanonicalForm {
+    private static final ClassValue<List<RecordComponent>> FIELDS =
+            new ClassValue<>() {
+                @Override
+                protected List<RecordComponent> computeValue(Class<?> type) {
+                    return Arrays.stream(type.getRecordComponents())
+                            .sorted(Comparator.comparing(RecordComponent::getName))
+                            .toList();
+                }
+            };
+
     private CanonicalForm() {}
 
     static String digest(Record value) {
@@ -61,8 +71,7 @@ final class CanonicalForm {
     }
 
     private static List<String> fields(Record value) {
-        return Arrays.stream(value.getClass().getRecordComponents())
-                .sorted(Comparator.comparing(RecordComponent::getName))
+        return FIELDS.get(value.getClass()).stream()
                 .map(field -> List.of(field.getName(), of(read(field, value))))
                 .filter(field -> !field.getLast().isEmpty())
                 .flatMap(List::stream)

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 
 /**
@@ -71,9 +72,10 @@ public record LastGoodFile(Path path) {
     void write(LastGood good, ManifestTexts texts) throws IOException {
         var all = new StringBuilder();
         var objects = texts.of(good).iterator();
+        var files = texts.files(good);
         for (var object : good.objects().values()) {
             // Both are mappings of one line; this one goes on with the other.
-            var file = ManifestTexts.line(Map.of("file", object.file()));
+            var file = Objects.requireNonNull(files.get(object.file()));
             all.append("--- ")
                     .append(file, 0, file.length() - 1)
                     .append(", object: ")

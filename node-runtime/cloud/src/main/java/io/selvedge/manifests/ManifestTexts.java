@@ -6,8 +6,10 @@ import io.selvedge.actors.intent.Declaration;
 import io.selvedge.actors.intent.LastGood;
 import io.selvedge.actors.intent.LastGood.KeptObject;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import org.snakeyaml.engine.v2.api.Dump;
 import org.snakeyaml.engine.v2.api.DumpSettings;
 import org.snakeyaml.engine.v2.common.FlowStyle;
@@ -25,6 +27,7 @@ final class ManifestTexts {
                     .build();
 
     private IdentityHashMap<Declaration, String> written = new IdentityHashMap<>();
+    private Map<String, String> files = new HashMap<>();
 
     /** One for each object, in their order. */
     List<String> of(LastGood good) {
@@ -41,6 +44,18 @@ final class ManifestTexts {
         }
         written = now;
         return texts;
+    }
+
+    /** By its name, a mapping that names each file that objects are from. */
+    Map<String, String> files(LastGood good) {
+        var before = files;
+        files = new HashMap<>();
+        for (var object : good.objects().values()) {
+            files.put(
+                    object.file(),
+                    before.computeIfAbsent(object.file(), file -> line(Map.of("file", file))));
+        }
+        return files;
     }
 
     /** A value as YAML, without an end of line. */

@@ -55,7 +55,11 @@ record OtherNodes(StatusBoard board, Others way) {
             Function<String, T> silent) {
         var grant = Inquiry.grant(decided, node);
         var path = board.paths().peers().get(grant.name());
-        if (path != null && path.state() != PeerPath.State.UP) {
+        // Paths lag behind a plan with many new peers; each that is asked in vain is dialled for
+        // long.
+        if (path == null
+                ? !board.paths().peers().isEmpty() && decided.plan().peers().containsKey(node)
+                : path.state() != PeerPath.State.UP) {
             return CompletableFuture.completedStage(
                     silent.apply("cannot be asked: no tunnel leads there from here"));
         }

@@ -6,6 +6,7 @@ import io.selvedge.model.Cidr;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -14,16 +15,16 @@ import java.util.function.Consumer;
 /** Elements, found by what they overlap without looking at all of them. For one thread. */
 final class ElementIndex {
     private final SortedSet<Element> elements = new TreeSet<>();
-    private final Map<String, TreeMap<Cidr, List<Box>>> bySource = new TreeMap<>();
+    private final Map<String, TreeMap<Cidr, TreeMap<Cidr, Box>>> bySource = new TreeMap<>();
     private final SortedSet<Integer> lengths = new TreeSet<>();
 
     void add(Element element) {
         var source = element.box().sides().getFirst();
         elements.add(element);
-        lengths.add(source.length());
+        element.box().sides().forEach(side -> lengths.add(side.length()));
         bySource.computeIfAbsent(name(element), _ -> new TreeMap<>())
-                .computeIfAbsent(source, _ -> new ArrayList<>())
-                .add(element.box());
+                .computeIfAbsent(source, _ -> new TreeMap<>())
+                .put(element.box().sides().getLast(), element.box());
     }
 
     SortedSet<Element> elements() {
@@ -44,16 +45,25 @@ final class ElementIndex {
     }
 
     private void overlapping(Element element, Consumer<Box> each) {
-        var sources = bySource.getOrDefault(name(element), new TreeMap<>());
-        var source = element.box().sides().getFirst();
-        for (int length : lengths.headSet(source.length())) {
-            sources.getOrDefault(Box.widened(source, length), List.of()).forEach(each);
+        var sides = element.box().sides();
+        overlapping(
+                bySource.getOrDefault(name(element), new TreeMap<>()),
+                sides.getFirst(),
+                byTarget -> overlapping(byTarget, sides.getLast(), each));
+    }
+
+    private <T> void overlapping(SortedMap<Cidr, T> all, Cidr prefix, Consumer<T> each) {
+        for (int length : lengths.headSet(prefix.length())) {
+            var wider = all.get(Box.widened(prefix, length));
+            if (wider != null) {
+                each.accept(wider);
+            }
         }
-        for (var entry : sources.tailMap(source).entrySet()) {
-            if (!source.contains(entry.getKey())) {
+        for (var entry : all.tailMap(prefix).entrySet()) {
+            if (!prefix.contains(entry.getKey())) {
                 return;
             }
-            entry.getValue().forEach(each);
+            each.accept(entry.getValue());
         }
     }
 

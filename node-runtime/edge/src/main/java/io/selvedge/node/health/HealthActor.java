@@ -50,6 +50,9 @@ import org.jspecify.annotations.Nullable;
 public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private static final Duration TICK = Duration.ofSeconds(1);
 
+    /** After an answer that may be good news, which somebody waits for. */
+    private static final Duration SOON = Duration.ofMillis(100);
+
     /** The parts of a node without which no tunnel can stand. */
     private static final List<String> NEEDED =
             List.of("routes", "filter", "plan", "ipsec", "ipsec-direct");
@@ -118,6 +121,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
             StatusBoard board) {}
 
     private final Parts parts;
+    private final TimerScheduler<Command> timers;
     private final Diagnosis diagnosis;
     private final FpingProber.Listener listener;
     private final Proofs proofs = new Proofs();
@@ -137,6 +141,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
             ActorContext<Command> context, TimerScheduler<Command> timers, Parts parts) {
         super(context);
         this.parts = parts;
+        this.timers = timers;
         this.ways = new Ways(parts.host(), parts.pod());
         this.diagnosis = new Diagnosis(parts.host(), parts.knockers());
         var self = context.getSelf();
@@ -216,7 +221,11 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     }
 
     private Behavior<Command> onAnswered(Answered answer) {
+        boolean carried = proofs.of(answer.address(), now()).health() == Health.CARRIES;
         proofs.answered(answer.address(), now());
+        if (!carried && !timers.isTimerActive(SOON)) {
+            timers.startSingleTimer(SOON, new Tick(), SOON);
+        }
         return this;
     }
 
