@@ -66,6 +66,11 @@ public final class LabSession {
         }
     }
 
+    /** The lab, when it is up already. */
+    public Lab open() {
+        return Lab.open(paths);
+    }
+
     /** Which cables are pulled before the first node starts. */
     @FunctionalInterface
     public interface Cuts {

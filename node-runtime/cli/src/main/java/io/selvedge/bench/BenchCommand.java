@@ -13,6 +13,7 @@ import picocli.CommandLine.Command;
             ConvergeCommand.class,
             StartCommand.class,
             AnswersCommand.class,
+            KubernetesCommand.class,
             JmhCommand.class
         },
         description = "Measure this build, alone or beside a former one.",

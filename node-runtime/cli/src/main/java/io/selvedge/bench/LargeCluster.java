@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.bench;
+
+import io.selvedge.authority.RegistrationsFolder;
+import io.selvedge.bench.Figure.Unit;
+import io.selvedge.lab.Await;
+import io.selvedge.lab.Exec;
+import io.selvedge.lab.Interruptible;
+import io.selvedge.lab.Lab;
+import io.selvedge.lab.LabException;
+import io.selvedge.lab.LabSession;
+import io.selvedge.lab.NodeAnswer;
+import io.selvedge.lab.Progress;
+import io.selvedge.socket.LineClient;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntToDoubleFunction;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The demo's lab, whose cloud node starts and finds a {@link Crowd} wanted: by a folder, then by a
+ * real API server. It is their connector too. Changes count from the start of kubectl.
+ */
+record LargeCluster(Path manifests, Crowd crowd, Progress progress) implements Benchmark {
+    private static final String NAME = "bench";
+    private static final String CLOUD = "cloud1";
+    private static final Duration PATIENCE = Duration.ofMinutes(5);
+    private static final Duration SETTLING = Duration.ofSeconds(30);
+    private static final int NODE_CHANGES = 100;
+    private static final int COMMUNITY_CHANGES = 10;
+    private static final Pattern RECORDS = Pattern.compile("(?m)^selvedge_records (\\d+)");
+
+    @Override
+    public List<Figure> measure(Checkout build) {
+        var figures = new ArrayList<>(measure(build, "kubernetes", "--kubernetes"));
+        figures.addAll(measure(build, "folder"));
+        return figures;
+    }
+
+    private List<Figure> measure(Checkout build, String source, String... options) {
+        try {
+            var up = Stream.of("lab", "--lab", NAME, "up", "-f", manifests.toString());
+            build.selvedge(Stream.concat(up, Stream.of(options)).toArray(String[]::new));
+            var lab = LabSession.of(NAME, progress).open();
+            var figures = new ArrayList<Figure>();
+            figures.add(
+                    new Figure(
+                            source,
+                            source + ": from the start until all is signed",
+                            Unit.SECONDS,
+                            start(build, lab)));
+            Await.pass(SETTLING);
+            figures.add(
+                    new Figure(
+                            source + "Rss",
+                            "  memory of the JVM",
+                            Unit.BYTES,
+                            (double) (lab.process(CLOUD).residentMiB() << 20)));
+            if (lab.hasKubernetes()) {
+                figures.addAll(
+                        spread(
+                                "node",
+                                "a changed Node, until its edge has the record",
+                                NODE_CHANGES,
+                                i -> changeNode(lab, i)));
+                figures.addAll(
+                        spread(
+                                "carries",
+                                "a new member, until both ends say carries",
+                                COMMUNITY_CHANGES,
+                                _ -> changeCommunity(lab)));
+            }
+            return figures;
+        } catch (IOException failed) {
+            throw new LabException("cannot add to the lab: " + failed, failed);
+        } finally {
+            Interruptible.tidy(() -> build.selvedge("lab", "--lab", NAME, "down"));
+        }
+    }
+
+    private double start(Checkout build, Lab lab) throws IOException {
+        long all = records() + crowd.records();
+        build.selvedge("lab", "--lab", NAME, "kill", CLOUD);
+        var config = LabSession.authorityConfig(NAME);
+        Files.writeString(
+                config, "selvedge.node.authority.services = on\n", StandardOpenOption.APPEND);
+        crowd.register(new RegistrationsFolder(config.resolveSibling("authority/registrations")));
+        if (lab.hasKubernetes()) {
+            var folder = Files.createDirectory(lab.files().resolve("crowd"));
+            crowd.write(folder);
+            kubectl(lab, "create", "--validate=false", "-f", folder.toString());
+        } else {
+            crowd.write(lab.intentFolder());
+        }
+        progress.print(
+                "%d nodes and Services are wanted, and the cloud node starts"
+                        .formatted(crowd.size()));
+        double seconds =
+                seconds(
+                        () -> build.selvedge("lab", "--lab", NAME, "start", CLOUD),
+                        () -> {
+                            Await.pass(
+                                    Duration.ofSeconds(1)); // Asking costs it a look at its filter.
+                            return records() >= all;
+                        });
+        progress.print("all is signed after %.0f s".formatted(seconds));
+        return seconds;
+    }
+
+    private static long records() {
+        try {
+            var said = new LineClient(LabSession.authoritySocket(NAME), PATIENCE).ask("metrics");
+            var found = RECORDS.matcher(new String(said, StandardCharsets.UTF_8));
+            return found.find() ? Long.parseLong(found.group(1)) : 0;
+        } catch (IOException ended) {
+            throw new LabException("the cloud node does not answer: " + ended, ended);
+        }
+    }
+
+    private static double changeNode(Lab lab, int number) {
+        Supplier<@Nullable Object> held =
+                () -> Objects.requireNonNull(lab.status("edge1")).document().get("digests");
+        var before = held.get();
+        return seconds(
+                () ->
+                        kubectl(
+                                lab,
+                                "label",
+                                "--overwrite",
+                                "node",
+                                "edge1",
+                                "topology.kubernetes.io/zone=z" + number),
+                () -> !Objects.equals(before, held.get()));
+    }
+
+    private static double changeCommunity(Lab lab) {
+        seconds(() -> setMembers(lab, "beijing.edge1, beijing.edge4"), () -> ends(lab).isEmpty());
+        return seconds(
+                () -> setMembers(lab, "beijing.edge1, beijing.edge2, beijing.edge4"),
+                () ->
+                        ends(lab).stream().filter(end -> end.health().equals("carries")).count()
+                                == 2);
+    }
+
+    private static List<NodeAnswer.Tunnel> ends(Lab lab) {
+        return Stream.of(List.of("edge1", "edge2"), List.of("edge2", "edge1"))
+                .flatMap(pair ->
+                        Stream.ofNullable(
+                                Objects.requireNonNull(lab.status(pair.getFirst()))
+                                        .tunnel(pair.getLast())))
+                .toList();
+    }
+
+    private static void setMembers(Lab lab, String members) {
+        kubectl(
+                lab,
+                "patch",
+                "community",
+                "line-1",
+                "--type=merge",
+                "-p",
+                "spec: { members: [%s] }".formatted(members));
+    }
+
+    private static void kubectl(Lab lab, String... arguments) {
+        Exec.must(lab.kubectl(List.of(arguments)), "");
+    }
+
+    private List<Figure> spread(String name, String words, int times, IntToDoubleFunction change) {
+        progress.print("%d times %s".formatted(times, words));
+        var all = IntStream.range(0, times).mapToDouble(change).sorted().toArray();
+        return List.of(
+                new Figure(name, "  " + words, Unit.SECONDS, all[times / 2]),
+                new Figure(
+                        name + "P99",
+                        "    p99",
+                        Unit.SECONDS,
+                        all[Math.ceilDiv(times * 99, 100) - 1]));
+    }
+
+    private static double seconds(Runnable cause, BooleanSupplier effect) {
+        long start = System.nanoTime();
+        cause.run();
+        if (!Await.until(PATIENCE, effect)) {
+            throw new LabException("a change had no effect within " + PATIENCE);
+        }
+        return (System.nanoTime() - start) / 1e9;
+    }
+}
