@@ -22,6 +22,9 @@ rules:
 - apiGroups: [""]
   resources: [nodes, services]
   verbs: [list, watch]
+- apiGroups: [networking.k8s.io]
+  resources: [servicecidrs]
+  verbs: [list, watch]
 - apiGroups: [discovery.k8s.io]
   resources: [endpointslices]
   verbs: [list, watch]
@@ -31,8 +34,8 @@ rules:
 - apiGroups: [selvedge.io]
   resources: [fabrics]
   verbs: [list, watch]
-- apiGroups: [crd.projectcalico.org] # where Calico is, nobody else gives out what it does
-  resources: [ippools]
+- apiGroups: [crd.projectcalico.org] # where Calico is, it says where pods are
+  resources: [ippools, ipamblocks]
   verbs: [list, watch]
 # How they fare is said in their status.
 - apiGroups: [""]

@@ -6,6 +6,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.model.Role;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** Renders the configuration of the actor system {@code selvedge} of one node. */
 public final class ClusterConfig {
@@ -17,13 +18,13 @@ public final class ClusterConfig {
         var reference = tenant.equals(Tenant.NONE) ? Trimmed.of(akkas) : akkas;
         var ours = reference.getConfig("selvedge.cluster");
         return tenant.settings()
-                .withFallback(own(settings))
+                .withFallback(own(settings, tenant))
                 .withFallback(settings.isCloud() ? ConfigFactory.empty() : ours.getConfig("edge"))
                 .withFallback(ours.withOnlyPath("akka"))
                 .withFallback(reference);
     }
 
-    private static Config own(ClusterSettings settings) {
+    private static Config own(ClusterSettings settings, Tenant tenant) {
         var stores = settings.stores();
         var artery = "akka.remote.artery.";
         var tls = artery + "ssl.config-ssl-engine.";
@@ -44,7 +45,10 @@ public final class ClusterConfig {
                         tls + "trust-store-password",
                         stores.password(),
                         "akka.cluster.roles",
-                        settings.roles().stream().map(Role::toString).toList(),
+                        Stream.concat(
+                                        settings.roles().stream().map(Role::toString),
+                                        tenant.roles().stream())
+                                .toList(),
                         "akka.cluster.multi-data-center.self-data-center",
                         settings.dataCenter()),
                 "cluster plane of " + settings.fabricAddress());

@@ -5,6 +5,8 @@ package io.selvedge.membership;
 import akka.actor.ActorSystem;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * What lives in a cluster plane's actor system beside membership: on cloud nodes the authority's
@@ -25,6 +27,11 @@ public interface Tenant {
 
     /** Laid over the plane's own settings. */
     Config settings();
+
+    /** Of Akka's kind, which the node has for it beside its own. */
+    default List<String> roles() {
+        return List.of();
+    }
 
     /** Starts what lives here; it ends with the system. If this throws, the system ends. */
     void moveIn(ActorSystem system);
@@ -50,6 +57,11 @@ public interface Tenant {
             public void moveIn(ActorSystem system) {
                 first.moveIn(system);
                 other.moveIn(system);
+            }
+
+            @Override
+            public List<String> roles() {
+                return Stream.concat(first.roles().stream(), other.roles().stream()).toList();
             }
 
             @Override

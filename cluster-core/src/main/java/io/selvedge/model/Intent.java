@@ -94,6 +94,8 @@ public record Intent(
      *
      * @param uid empty when the manifest has none; the authority then makes one up and keeps it
      * @param site empty when the manifest has none; the node is then a site of its own
+     * @param blocks in which Calico has its pods, whatever {@code podCidrs} say; not ours to give
+     *     out
      */
     public record NodeIntent(
             String name,
@@ -103,11 +105,31 @@ public record Intent(
             String zone,
             String region,
             SortedSet<Cidr> podCidrs,
-            List<IpAddress> publicAddresses) {
+            List<IpAddress> publicAddresses,
+            SortedSet<Cidr> blocks) {
+        /** One whose pods Selvedge attaches. */
+        public NodeIntent(
+                String name,
+                String uid,
+                SortedSet<Role> roles,
+                String site,
+                String zone,
+                String region,
+                SortedSet<Cidr> podCidrs,
+                List<IpAddress> publicAddresses) {
+            this(name, uid, roles, site, zone, region, podCidrs, publicAddresses, new TreeSet<>());
+        }
+
         public NodeIntent {
             roles = Collections.unmodifiableSortedSet(new TreeSet<>(roles));
             podCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(podCidrs));
             publicAddresses = List.copyOf(publicAddresses);
+            blocks = Collections.unmodifiableSortedSet(new TreeSet<>(blocks));
+        }
+
+        /** Whether another than Selvedge attaches its pods. */
+        public boolean ofCalico() {
+            return !blocks.isEmpty();
         }
     }
 

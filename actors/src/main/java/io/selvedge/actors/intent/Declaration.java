@@ -8,6 +8,7 @@ import io.selvedge.model.Intent.PodPool;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.ServiceSpec.Distribution;
 import io.selvedge.model.Payload.ServiceSpec.Port;
+import io.selvedge.model.Role;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
@@ -55,6 +56,10 @@ public sealed interface Declaration {
             List<Located<Cidr>> podCidrs,
             List<Located<String>> publicHosts)
             implements Declaration {
+        boolean isEdge() {
+            return node.roles().contains(Role.EDGE);
+        }
+
         @Override
         public String title() {
             return "Node " + node.name();
@@ -188,6 +193,20 @@ public sealed interface Declaration {
         }
     }
 
+    /** Of which addresses Kubernetes gives services theirs (KEP-1880); two may overlap. */
+    record OfServiceCidr(String name, SourcePlace place, List<Located<Cidr>> cidrs)
+            implements Declaration {
+        @Override
+        public String title() {
+            return "ServiceCIDR " + name;
+        }
+
+        @Override
+        public Object content() {
+            return values(cidrs);
+        }
+    }
+
     /** Another cluster, and where its pods and services are. */
     record OfCluster(String name, SourcePlace place, List<Located<Cidr>> cidrs)
             implements Declaration {
@@ -217,6 +236,24 @@ public sealed interface Declaration {
         @Override
         public Object content() {
             return cidr == null ? "" : cidr.value();
+        }
+    }
+
+    /**
+     * Addresses that Calico gives to the pods of one node.
+     *
+     * @param node empty while it is nobody's
+     */
+    record OfBlock(String name, SourcePlace place, String node, Located<Cidr> cidr)
+            implements Declaration {
+        @Override
+        public String title() {
+            return "IPAMBlock " + name;
+        }
+
+        @Override
+        public Object content() {
+            return List.of(node, cidr.value());
         }
     }
 

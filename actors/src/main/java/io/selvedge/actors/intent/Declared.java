@@ -4,13 +4,14 @@ package io.selvedge.actors.intent;
 
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** What a source says is wanted: single objects, none of them held against another yet. */
 public sealed interface Declared {
     /** All that the source holds. */
     record Whole(List<Declaration> declarations, List<Rejection> rejections) implements Declared {
         private static final Set<String> OTHERS =
-                Set.of("Service", "EndpointSlice", "Cluster", "IPPool");
+                Set.of("Service", "EndpointSlice", "Cluster", "IPPool", "IPAMBlock", "ServiceCIDR");
 
         public Whole {
             declarations = List.copyOf(declarations);
@@ -20,8 +21,15 @@ public sealed interface Declared {
         /** The Fabric, Nodes and Communities alone: no error of others can end a node. */
         public Whole vital() {
             return new Whole(
-                    declarations.stream().filter(each -> isVital(each.key())).toList(),
+                    declarations.stream().flatMap(Whole::vital).toList(),
                     rejections.stream().filter(each -> isVital(each.key())).toList());
+        }
+
+        /** Of Calico it counts that it is there. */
+        private static Stream<Declaration> vital(Declaration declaration) {
+            return declaration instanceof Declaration.OfPool(var name, var place, _)
+                    ? Stream.of(new Declaration.OfPool(name, place, null))
+                    : Stream.of(declaration).filter(each -> isVital(each.key()));
         }
 
         private static boolean isVital(String key) {

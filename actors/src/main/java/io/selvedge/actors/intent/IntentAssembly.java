@@ -8,6 +8,7 @@ import io.selvedge.actors.intent.Declaration.OfEndpoints;
 import io.selvedge.actors.intent.Declaration.OfFabric;
 import io.selvedge.actors.intent.Declaration.OfNode;
 import io.selvedge.actors.intent.Declaration.OfService;
+import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.CommunityIntent;
 import io.selvedge.model.Intent.FabricIntent;
@@ -191,9 +192,11 @@ public final class IntentAssembly {
                 objects.sayUnlessKnown(Declaration.key("Node", name), error);
             }
         }
+        var calico = new CalicoBlocks(objects);
+        calico.sayMisfits(fabric);
         var nodes = new TreeMap<String, NodeIntent>();
         for (var node : objects.all(OfNode.class)) {
-            nodes.put(node.node().name(), intent(node));
+            nodes.put(node.node().name(), intent(node, calico.of(node)));
         }
         var communities = new TreeMap<String, CommunityIntent>();
         for (var community : objects.all(OfCommunity.class)) {
@@ -243,7 +246,7 @@ public final class IntentAssembly {
         return services;
     }
 
-    private NodeIntent intent(OfNode declared) {
+    private NodeIntent intent(OfNode declared, SortedSet<Cidr> blocks) {
         sayUnresolved(declared.publicHosts());
         var node = declared.node();
         return new NodeIntent(
@@ -254,7 +257,8 @@ public final class IntentAssembly {
                 node.zone(),
                 node.region(),
                 node.podCidrs(),
-                addresses(node.publicAddresses(), declared.publicHosts()));
+                addresses(node.publicAddresses(), declared.publicHosts()),
+                blocks);
     }
 
     private SortedSet<String> members(

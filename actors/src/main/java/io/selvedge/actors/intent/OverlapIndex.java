@@ -33,7 +33,7 @@ final class OverlapIndex {
         }
     }
 
-    private @Nullable Claim overlapping(Cidr cidr) {
+    @Nullable Claim overlapping(Cidr cidr) {
         var below = claims.floorEntry(cidr);
         if (below != null && below.getKey().overlaps(cidr)) {
             return below.getValue();

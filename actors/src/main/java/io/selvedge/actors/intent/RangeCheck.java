@@ -6,8 +6,10 @@ import io.selvedge.actors.intent.Declaration.OfCluster;
 import io.selvedge.actors.intent.Declaration.OfFabric;
 import io.selvedge.actors.intent.Declaration.OfNode;
 import io.selvedge.actors.intent.Declaration.OfPool;
+import io.selvedge.actors.intent.Declaration.OfServiceCidr;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent.PodPool;
+import java.util.List;
 import java.util.stream.Stream;
 
 /** Refuses what would have two give out the same addresses. */
@@ -20,12 +22,13 @@ final class RangeCheck {
         this.fabric = fabric;
     }
 
-    /** Holds the Fabric's prefixes against those of other clusters, and of Calico. */
+    /** Holds the Fabric's prefixes against those of other clusters, of services, and of Calico. */
     void checkOthers() {
         var own = new OverlapIndex(objects);
         fabric.clusterCidrs().forEach(cidr -> own.claim(fabric, cidr));
         reserved().forEach(cidr -> own.claim(fabric, cidr));
         claimClusters(own);
+        objects.all(OfServiceCidr.class).forEach(this::checkServices);
         var pools = objects.all(OfPool.class);
         if (!pools.isEmpty()) {
             var kept = new OverlapIndex(objects);
@@ -38,6 +41,14 @@ final class RangeCheck {
                 }
             }
         }
+    }
+
+    private void checkServices(OfServiceCidr services) {
+        var others = new OverlapIndex(objects);
+        Stream.concat(fabric.clusterCidrs().stream(), Stream.ofNullable(fabric.fabricCidr()))
+                .forEach(cidr -> others.claim(fabric, cidr));
+        claimClusters(others);
+        services.cidrs().forEach(cidr -> others.claim(services, cidr));
     }
 
     /** All that no pod has an address of. */
@@ -60,15 +71,28 @@ final class RangeCheck {
     /** Holds the pods' prefixes against each other, and the Fabric's. */
     void checkPods() {
         var room = new Room(fabric);
+        var calico = new CalicoBlocks(objects);
         var taken = new OverlapIndex(objects);
         for (var node : objects.all(OfNode.class)) {
             var misfits = room.misfits(node);
-            if (!misfits.isEmpty() && objects.canFallBack(fabric) && objects.isAsBefore(node)) {
+            if (!node.isEdge() && node.podCidrs().isEmpty()) {
+                checkWithoutPods(node, calico.isThere() ? List.of() : misfits);
+            } else if (!misfits.isEmpty()
+                    && objects.canFallBack(fabric)
+                    && objects.isAsBefore(node)) {
                 objects.refuse(fabric, Misfits.unfit(fabric, node));
                 return;
+            } else {
+                misfits.forEach(error -> objects.refuse(node, error));
+                node.podCidrs().forEach(cidr -> taken.claim(node, cidr));
             }
-            misfits.forEach(error -> objects.refuse(node, error));
-            node.podCidrs().forEach(cidr -> taken.claim(node, cidr));
         }
+        calico.checkEdges(taken);
+    }
+
+    /** A cloud node that needed no pod CIDR does not end with Calico. */
+    private void checkWithoutPods(OfNode node, List<ManifestError> misfits) {
+        misfits.forEach(
+                objects.isAsBefore(node) ? objects::say : error -> objects.refuse(node, error));
     }
 }

@@ -6,7 +6,6 @@ import io.selvedge.actors.intent.Declaration.OfFabric;
 import io.selvedge.actors.intent.Declaration.OfNode;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Role;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -49,8 +48,7 @@ record Room(OfFabric fabric) {
 
     /** Why there is none for a node's pods. */
     List<ManifestError> misfits(OfNode node) {
-        boolean isGivenSome =
-                !fabric.podPools().isEmpty() && node.node().roles().contains(Role.EDGE);
+        boolean isGivenSome = !fabric.podPools().isEmpty() && node.isEdge();
         if (node.podCidrs().isEmpty() && !isGivenSome) {
             return List.of(
                     node.place()

@@ -25,6 +25,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.Hlc;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Intent.FabricIntent;
+import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordKey;
@@ -81,6 +82,7 @@ public final class JournalModule extends SimpleModule {
         context.setMixInAnnotations(Query.class, QueryNames.class);
         context.setMixInAnnotations(QueryResult.class, QueryResultNames.class);
         context.setMixInAnnotations(FabricIntent.class, SettingsNames.class);
+        context.setMixInAnnotations(NodeIntent.class, NodeIntentNames.class);
         context.setMixInAnnotations(Report.class, ReportNames.class);
         context.setMixInAnnotations(Receipt.class, ReceiptNames.class);
     }

@@ -65,6 +65,14 @@ final class GrantPublisher {
             keep(wanted, edition);
             return;
         }
+        if (wanted.spec().node().ofCalico()) {
+            // Its plan would put a bridge on addresses that running pods have.
+            step.warn(
+                    "node %s is granted nothing new, as its pods are Calico's; run Selvedge on a machine that Calico is kept off"
+                            .formatted(name));
+            keep(wanted, edition);
+            return;
+        }
         var claim = wanted.past().claim();
         var allocation = wanted.past().allocation();
         var keys = claim == null ? null : claim.keys();

@@ -26,8 +26,8 @@ final class NodeClaims {
     private NodeClaims() {}
 
     /**
-     * What the node claims as it is wanted now; null when it is not, or with revoked keys: then all
-     * stays as it is.
+     * What the node claims as it is wanted now; null when it is not, with revoked keys, or when
+     * Calico came after its grant: then all stays as it is.
      */
     static @Nullable AllocationClaim claim(NodeState state) {
         if (!(state instanceof Wanted wanted)) {
@@ -38,8 +38,16 @@ final class NodeClaims {
         if (keys != null && isRevoked(state, keys)) {
             return null;
         }
+        var node = spec.node();
+        if (node.ofCalico() && grant(wanted) != null) {
+            return null; // What its grant names stays its own.
+        }
         return new AllocationClaim(
-                spec.node().name(), spec.admitted(), spec.isEdge(), spec.node().podCidrs(), keys);
+                node.name(),
+                spec.admitted(),
+                spec.isEdge(),
+                node.ofCalico() ? node.blocks() : node.podCidrs(),
+                keys);
     }
 
     /** Those that are registered; without any, the node's last ones. */
@@ -49,14 +57,22 @@ final class NodeClaims {
 
     /** The keys of the grant that stands, or of the claim that was answered last. */
     private static @Nullable NodeKeys last(Wanted wanted) {
-        for (var record : wanted.past().published().all()) {
-            var said = record.statement().orElse(null);
-            if (said != null && said.payload() instanceof NodeGrant grant) {
-                return new NodeKeys(grant.recordKey(), grant.ikeKey(), grant.possession());
-            }
+        var grant = grant(wanted);
+        if (grant != null) {
+            return new NodeKeys(grant.recordKey(), grant.ikeKey(), grant.possession());
         }
         var claim = wanted.past().claim();
         return claim == null ? null : claim.keys();
+    }
+
+    private static @Nullable NodeGrant grant(Wanted wanted) {
+        for (var record : wanted.past().published().all()) {
+            var said = record.statement().orElse(null);
+            if (said != null && said.payload() instanceof NodeGrant grant) {
+                return grant;
+            }
+        }
+        return null;
     }
 
     /** Whether what the node claims is not answered with what is its own. */

@@ -12,6 +12,7 @@ import io.selvedge.actors.sharding.SealedMessage;
 import io.selvedge.report.Receipt;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** What the actor of an entity hears. */
@@ -38,8 +39,8 @@ public sealed interface EntityMessage {
      *
      * @param decided how many events, now durable
      * @param problems sentences that name what is wrong and what to do
-     * @param outgoing what others must hear of it from whoever asked; empty from an entity that
-     *     tells them by itself
+     * @param outgoing what others must hear of it from whoever asked; from an entity that tells
+     *     them by itself only a claim that is open, as whoever wanted it is to hear of a refusal
      * @param receipt for the node that reported; null when none did
      */
     record Outcome(
@@ -51,6 +52,15 @@ public sealed interface EntityMessage {
         public Outcome {
             problems = List.copyOf(problems);
             outgoing = List.copyOf(outgoing);
+        }
+
+        /** With that of what it led to. */
+        Outcome and(Outcome next) {
+            return new Outcome(
+                    decided + next.decided,
+                    Stream.concat(problems.stream(), next.problems.stream()).toList(),
+                    next.outgoing,
+                    receipt);
         }
     }
 

@@ -15,6 +15,8 @@ import akka.persistence.typed.javadsl.EventHandler;
 import akka.persistence.typed.javadsl.EventSourcedBehavior;
 import akka.persistence.typed.javadsl.RetentionCriteria;
 import akka.persistence.typed.javadsl.SignalHandler;
+import io.selvedge.actors.command.FabricCommand;
+import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.Core;
 import io.selvedge.actors.entity.Decision;
@@ -175,6 +177,11 @@ public final class EntityShell<C extends EntityCommand, E, S>
             told.addAll(entity.outstanding(after));
         } else {
             decision.outgoing().forEach(surroundings.post());
+            if (command instanceof NodeCommand.Declare) {
+                entity.outstanding(after).stream()
+                        .filter(open -> open.command() instanceof FabricCommand.Allocate)
+                        .forEach(told::add);
+            }
             remind(after);
         }
         int decided = decision.events().size();

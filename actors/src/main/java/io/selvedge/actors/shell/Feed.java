@@ -14,6 +14,7 @@ import io.selvedge.actors.entity.StandingRecords;
 import io.selvedge.actors.fabric.Directory;
 import io.selvedge.actors.fabric.KeyHolders;
 import io.selvedge.actors.publication.Writers;
+import io.selvedge.actors.shell.EntityMessage.Outcome;
 import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
@@ -223,7 +224,7 @@ public final class Feed {
             throws Unanswered, InterruptedException {
         int decided = 0;
         for (var part : Portions.of(outgoing, _ -> 1, WINDOW)) {
-            var answers = part.stream().map(entities::send).toList();
+            var answers = part.stream().map(this::send).toList();
             for (int i = 0; i < part.size(); i++) {
                 var outcome = answer(answers.get(i));
                 decided += outcome.decided();
@@ -234,6 +235,15 @@ public final class Feed {
             }
         }
         return decided;
+    }
+
+    /** With what is wrong with a claim that it leads to. */
+    private CompletionStage<Outcome> send(CommandEnvelope envelope) {
+        return entities.send(envelope)
+                .thenCompose(own ->
+                        own.outgoing().isEmpty()
+                                ? CompletableFuture.completedFuture(own)
+                                : entities.send(own.outgoing().getFirst()).thenApply(own::and));
     }
 
     private static <T> T answer(CompletionStage<T> asked) throws Unanswered, InterruptedException {

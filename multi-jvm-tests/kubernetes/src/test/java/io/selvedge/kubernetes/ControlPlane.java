@@ -2,12 +2,18 @@
 // Copyright the Selvedge authors
 package io.selvedge.kubernetes;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.selvedge.lab.kubernetes.ClusterFolder;
 import io.selvedge.lab.kubernetes.ControlPlaneCommands;
 import io.selvedge.lab.kubernetes.KubernetesPrograms;
 import java.io.IOException;
+import java.net.HttpURLConnection;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -53,8 +59,7 @@ public final class ControlPlane implements AutoCloseable {
                                 programs, ClusterFolder.create(folder, freePort()), freePort()));
         try {
             started.awaitReady();
-            started.others.add(started.start(started.commands.controllers()));
-            started.others.add(started.start(started.commands.scheduler()));
+            started.startOthers();
             started.await("get", "serviceaccount", "default");
             return started;
         } catch (IOException | RuntimeException failed) {
@@ -84,6 +89,11 @@ public final class ControlPlane implements AutoCloseable {
         return run(manifests, "apply", "-f", "-");
     }
 
+    /** The same, and nothing is stored. */
+    public String rehearse(String manifests) throws IOException {
+        return run(manifests, "apply", "--dry-run=server", "-f", "-");
+    }
+
     /** What service accounts of the namespace selvedge asked, each request as a line of JSON. */
     public List<String> audited() throws IOException {
         return Files.readAllLines(cluster.path(ControlPlaneCommands.AUDIT_LOG));
@@ -107,6 +117,45 @@ public final class ControlPlane implements AutoCloseable {
     public void startAgain() throws IOException {
         apiServer = start(commands.apiServer());
         awaitReady();
+    }
+
+    /** Has etcd forget all versions before the newest. */
+    public void compact() throws IOException, InterruptedException {
+        var list = new ObjectMapper().readTree(kubectl("get", "--raw", "/api/v1/nodes?limit=1"));
+        var request =
+                HttpRequest.newBuilder(
+                                URI.create(
+                                        "http://127.0.0.1:%d/v3/kv/compaction"
+                                                .formatted(commands.etcdPort())))
+                        .POST(
+                                HttpRequest.BodyPublishers.ofString(
+                                        "{\"physical\":true,\"revision\":%s}"
+                                                .formatted(list.at("/metadata/resourceVersion"))))
+                        .build();
+        try (var client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
+            var answer = client.send(request, HttpResponse.BodyHandlers.ofString());
+            if (answer.statusCode() != HttpURLConnection.HTTP_OK) {
+                throw new IOException(answer.body());
+            }
+        }
+    }
+
+    /**
+     * Starts all anew with another CA, and other certificates and keys: no kubeconfig of before is
+     * good any more.
+     */
+    public void renew() throws IOException {
+        others.forEach(ServerProcess::close);
+        others.clear();
+        kill();
+        ClusterFolder.create(cluster.folder(), cluster.port());
+        startAgain();
+        startOthers();
+    }
+
+    private void startOthers() throws IOException {
+        others.add(start(commands.controllers()));
+        others.add(start(commands.scheduler()));
     }
 
     /** Keeps what the cluster knows now, for {@link #restore}. */

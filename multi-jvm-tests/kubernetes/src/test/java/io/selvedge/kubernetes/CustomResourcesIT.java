@@ -4,8 +4,10 @@ package io.selvedge.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
+import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -30,6 +32,9 @@ class CustomResourcesIT {
               connectors: [{ node: cloud1, publicAddresses: [203.0.113.9, connector.example.com] }]
             """;
 
+    private static final String SHANGHAI =
+            object("fabedge.io/v1alpha1", "Cluster", "shanghai", "cidrs: [10.50.0.0/16]");
+
     @BeforeAll
     static void deploy() throws IOException {
         Deployment.apply(KUBERNETES.get());
@@ -37,8 +42,96 @@ class CustomResourcesIT {
 
     @AfterEach
     void clear() throws IOException {
-        kubectl("delete", "fabrics,communities,clusters.fabedge.io", "--all");
+        kubectl("delete", "fabrics,communities,clusters.fabedge.io,ippools", "--all");
         kubectl("delete", "globalservices", "--all", "--all-namespaces");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    fabedge.io/v1alpha1      | Cluster     | cidrs: [10.240.0.0/13] | 10.244.0.0/16 of Fabric beijing
+                    fabedge.io/v1alpha1      | Cluster     | cidrs: [10.50.3.0/24]  | 10.50.0.0/16 of Cluster shanghai
+                    networking.k8s.io/v1     | ServiceCIDR | cidrs: [100.71.3.0/24] | 100.71.0.0/16 of Fabric beijing
+                    crd.projectcalico.org/v1 | IPPool      | cidr: 10.244.0.0/16    | 10.244.128.0/17 of Fabric beijing
+                    """)
+    void refusesWhatOverlapsAnotherObject(String version, String kind, String spec, String whose)
+            throws IOException {
+        apply(FABRIC + SHANGHAI);
+
+        awaitRefusal(object(version, kind, "new", spec), "overlaps " + whose);
+    }
+
+    @Test
+    void refusesAFabricOrANodeThatDoesNotFit() throws IOException {
+        apply(FABRIC + SHANGHAI);
+
+        awaitRefusal(FABRIC.replace("100.71.", "10.50."), "of Cluster shanghai");
+        awaitRefusal(
+                FABRIC.replace("10.96.", "10.97.").replace("100.71.", "10.96."),
+                "of ServiceCIDR kubernetes");
+        apply(object("crd.projectcalico.org/v1", "IPPool", "cloud", "cidr: 10.244.0.0/17"));
+        awaitRefusal(FABRIC.replace("10.244.128.0", "10.244.0.0"), "of IPPool cloud");
+        awaitRefusal(FABRIC.replace("beijing", "second"), "a cluster has one Fabric");
+        awaitRefusal(nodeWith("10.244.1.0/24, 10.9.0.0/24"), "10.9.0.0/24 is no prefix inside");
+    }
+
+    @Test
+    void takesWhatMayOverlap() throws IOException {
+        apply(FABRIC);
+        awaitRefusal(nodeWith("10.9.0.0/24"), "Fabric beijing");
+
+        assertThat(
+                        KUBERNETES
+                                .get()
+                                .rehearse(
+                                        nodeWith("10.244.1.0/24")
+                                                + object(
+                                                        "fabedge.io/v1alpha1",
+                                                        "Cluster",
+                                                        "beijing",
+                                                        "cidrs: [10.244.0.0/16]")
+                                                + object(
+                                                        "networking.k8s.io/v1",
+                                                        "ServiceCIDR",
+                                                        "wider",
+                                                        "cidrs: [10.96.0.0/15]")
+                                                + object(
+                                                        "crd.projectcalico.org/v1",
+                                                        "IPPool",
+                                                        "cloud",
+                                                        "cidr: 10.244.0.0/17")
+                                                + object(
+                                                        "crd.projectcalico.org/v1",
+                                                        "IPPool",
+                                                        "edges",
+                                                        "cidr: 10.244.128.0/17, disabled: true")))
+                .hasLineCount(5);
+    }
+
+    private static String object(String version, String kind, String name, String spec) {
+        return "---%napiVersion: %s%nkind: %s%nmetadata: { name: %s }%nspec: { %s }%n"
+                .formatted(version, kind, name, spec);
+    }
+
+    private static String nodeWith(String subnets) {
+        return object(
+                "v1",
+                "Node",
+                "edge1, annotations: { fabedge.io/subnets: '%s' }".formatted(subnets),
+                "");
+    }
+
+    /**
+     * A policy hears of objects a moment after they were made, and of new kinds within half a
+     * minute.
+     */
+    private static void awaitRefusal(String manifests, String why) {
+        await().atMost(Duration.ofMinutes(1))
+                .untilAsserted(() ->
+                        assertThatThrownBy(() -> KUBERNETES.get().rehearse(manifests))
+                                .hasMessageContaining(why));
     }
 
     private static String kubectl(String... arguments) throws IOException {

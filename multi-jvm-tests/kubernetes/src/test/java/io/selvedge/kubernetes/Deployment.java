@@ -5,10 +5,12 @@ package io.selvedge.kubernetes;
 import io.selvedge.kube.source.ApiAccess;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 
 /** What {@code deploy/} brings into a cluster, and what it may find there. */
 final class Deployment {
-    static final String CALICO = "ippools.crd.projectcalico.org";
+    static final List<String> CALICO =
+            List.of("ippools.crd.projectcalico.org", "ipamblocks.crd.projectcalico.org");
 
     static final Path DEPLOY = Path.of("../../deploy");
 
@@ -20,28 +22,32 @@ final class Deployment {
         kubernetes.kubectl("apply", "-f", DEPLOY.resolve("rbac").toString());
         kubernetes.kubectl("wait", "--for=condition=Established", "crd", "--all", "--timeout=60s");
         applyCalico(kubernetes);
+        kubernetes.kubectl("apply", "-f", DEPLOY.resolve("admission").toString());
     }
 
-    /** As far as it says what it gives out. */
+    /** As far as it says where pods are. */
     static void applyCalico(ControlPlane kubernetes) throws IOException {
-        kubernetes.apply(
-                """
-                apiVersion: apiextensions.k8s.io/v1
-                kind: CustomResourceDefinition
-                metadata: { name: %s }
-                spec:
-                  group: crd.projectcalico.org
-                  scope: Cluster
-                  names: { kind: IPPool, plural: ippools }
-                  versions:
-                  - name: v1
-                    served: true
-                    storage: true
-                    schema:
-                      openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true }
-                """
-                        .formatted(CALICO));
-        kubernetes.kubectl("wait", "--for=condition=Established", "crd", CALICO);
+        for (var name : CALICO) {
+            var kind = name.startsWith("ippools") ? "IPPool" : "IPAMBlock";
+            kubernetes.apply(
+                    """
+                    apiVersion: apiextensions.k8s.io/v1
+                    kind: CustomResourceDefinition
+                    metadata: { name: %s }
+                    spec:
+                      group: crd.projectcalico.org
+                      scope: Cluster
+                      names: { kind: %s, plural: %s }
+                      versions:
+                      - name: v1
+                        served: true
+                        storage: true
+                        schema:
+                          openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true }
+                    """
+                            .formatted(name, kind, name.substring(0, name.indexOf('.'))));
+            kubernetes.kubectl("wait", "--for=condition=Established", "crd", name);
+        }
     }
 
     /** As the cloud node that reads the intent, with its rights and no others. */

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -64,7 +65,7 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
     @AfterEach
     void clear() throws IOException {
         thaw();
-        kubectl("delete", "nodes,fabrics,communities,ippools", "--all");
+        kubectl("delete", "nodes,fabrics,communities,ipamblocks", "--all");
         kubectl("delete", "--ignore-not-found", "service/till", "endpointslice/till-1");
     }
 
@@ -122,17 +123,35 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
     }
 
     @Test
-    void anApiServerThatIsKilledAndForgetsVersionsLosesNothing() throws Exception {
+    void anApiServerThatIsKilledAndForgetsVersionsLosesNothing() throws Throwable {
+        losesNothingBy(() -> {
+            KUBERNETES.get().compact();
+            KUBERNETES.get().kill();
+            KUBERNETES.get().startAgain();
+        });
+    }
+
+    @Test
+    void aNewCaIsBelievedOnceTheKubeconfigHasIt() throws Throwable {
+        losesNothingBy(() -> {
+            KUBERNETES.get().renew();
+            await().untilAsserted(() ->
+                    assertThat(last().toString())
+                            .contains("last heard", "its certificate is not believed"));
+            Deployment.cloudNode(KUBERNETES.get());
+        });
+    }
+
+    private void losesNothingBy(Executable trouble) throws Throwable {
         try (var source = source(3)) {
             source.start(heard::add);
             await().until(() -> edges(last()) == 3);
 
-            KUBERNETES.get().kill();
-            KUBERNETES.get().startAgain();
+            trouble.execute();
             change(4);
             await().until(() -> edges(last()) == 4);
         }
-        assertThat(heard).allMatch(each -> edges(each) == -1 || edges(each) >= 3);
+        assertThat(heard).allMatch(each -> each instanceof Declared.Unreadable || edges(each) >= 3);
     }
 
     @Test
@@ -181,7 +200,9 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
 
     @Test
     void calicoIsNoticedWhenItComes() throws Exception {
-        kubectl("delete", "crd", Deployment.CALICO);
+        for (var kind : Deployment.CALICO) {
+            kubectl("delete", "crd", kind);
+        }
         try (var source = source(1)) {
             source.start(heard::add);
             await().until(() -> edges(last()) == 1);
@@ -190,11 +211,11 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
             add(
                     """
                     apiVersion: crd.projectcalico.org/v1
-                    kind: IPPool
-                    metadata: { name: default }
-                    spec: { cidr: 10.250.0.0/16, blockSize: 26 }
+                    kind: IPAMBlock
+                    metadata: { name: 10-244-0-64-26 }
+                    spec: { cidr: 10.244.0.64/26, affinity: "host:node0", allocations: [0, null] }
                     """);
-            await().until(() -> last().toString().contains("OfPool"));
+            await().until(() -> last().toString().contains("OfBlock"));
         }
     }
 
@@ -206,7 +227,7 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
                 "selvedge-cloud",
                 "--type=json",
                 "--patch",
-                "[{ op: replace, path: /rules/2/resources, value: [communities] }]");
+                "[{ op: replace, path: /rules/3/resources, value: [communities] }]");
         await().untilAsserted(() ->
                 assertThatThrownBy(() ->
                                 kubectl(

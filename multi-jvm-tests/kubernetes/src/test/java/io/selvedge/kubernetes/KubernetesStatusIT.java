@@ -96,6 +96,7 @@ class KubernetesStatusIT {
                                     return ANSWER;
                                 },
                                 Map::of));
+        status.writes(true);
         var version = new ClusterVersionFile(state.resolve("version"));
         source =
                 new KubernetesIntentSource(
@@ -180,5 +181,18 @@ class KubernetesStatusIT {
         assertThat(kubectl("describe", "fabric", "beijing"))
                 .contains("nodes: 3 of 3 are gone at once")
                 .contains("Warning  Refused");
+    }
+
+    @Test
+    void whatEntitiesRefuseIsSaidWhereItStands() throws IOException {
+        status.refuses(
+                List.of(
+                        "pod CIDR 10.244.2.0/24 of node node2 overlaps 10.244.2.0/25 of node node1; give it one of its own",
+                        "node node1 has no registered keys yet; 'selvedge invite node1' lets its machine join"));
+
+        kubectl("wait", "--for=condition=SelvedgeAccepted=False", "node/node2", "--timeout=60s");
+        assertThat(kubectl("get", "node/node2", "-o", "json"))
+                .contains("10.244.2.0/25 of node node1");
+        assertThat(kubectl("get", "node/node1", "-o", "json")).doesNotContain("SelvedgeAccepted");
     }
 }

@@ -88,6 +88,7 @@ final class LabKubernetes {
         must("apply", "-f", deploy.resolve("crds").toString());
         must("apply", "-f", deploy.resolve("rbac").toString());
         must("wait", "--for=condition=Established", "crd", "--all");
+        must("apply", "-f", deploy.resolve("admission").toString());
         must("apply", "-f", paths.intent().toString());
         var longer = "--duration=%dh".formatted(Duration.ofDays(365).toHours());
         var token = must("create", "token", "cloud", "--namespace=selvedge", longer);

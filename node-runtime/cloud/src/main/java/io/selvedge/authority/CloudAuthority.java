@@ -119,7 +119,9 @@ public final class CloudAuthority implements NodeAuthority {
         var tls = TlsContexts.of(api.stores());
         try {
             var journal = Journal.open(parts.journal(), claim);
-            var entities = new ShardedEntities(journal, cores, publish);
+            var gathered = new GatheredRecords();
+            gathered.tell(publish);
+            var entities = new ShardedEntities(journal, cores, gathered::add);
             var told = new AtomicReference<>(FolderFeed.Told.NOTHING);
             var audit =
                     new AuditApi(
@@ -133,6 +135,10 @@ public final class CloudAuthority implements NodeAuthority {
                             .and(
                                     new AuthorityApi(
                                             audit, api.address(), api.port(), tls, api.mayAsk()));
+            var status = parts.folders() == null ? null : status(parts.folders(), api);
+            if (status != null) {
+                tenant = tenant.and(new SingleDuty("kubernetes-status", status::writes));
+            }
             var feed =
                     parts.folders() == null
                             ? null
@@ -141,11 +147,14 @@ public final class CloudAuthority implements NodeAuthority {
                                     cores,
                                     entities,
                                     held,
-                                    status(parts.folders(), api),
+                                    status,
                                     now -> {
                                         told.set(now);
                                         api.wishes().heard(now.coming(), now.wanted());
                                     });
+            if (feed != null) {
+                gathered.tell(feed::published);
+            }
             return new CloudAuthority(journal, entities, tenant, audit, feed);
         } catch (JournalException refused) {
             throw new IOException(refused.getMessage(), refused);

@@ -5,6 +5,7 @@ package io.selvedge.authority;
 import io.selvedge.actors.authority.EntityCores;
 import io.selvedge.actors.intent.IntentReading;
 import io.selvedge.actors.intent.ManifestError;
+import io.selvedge.actors.intent.OthersRanges;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalClaim;
 import io.selvedge.actors.persistence.JournalException;
@@ -84,7 +85,7 @@ public final class Enrolment {
                                 new Wish(
                                         registrations.without(intent),
                                         registrations.byNode(),
-                                        localRoutes),
+                                        new OthersRanges(good).and(localRoutes)),
                                 registrations.problems());
                 new LastGoodFile(folders.lastGood()).write(good);
                 yield result;

@@ -7,8 +7,10 @@ import io.selvedge.actors.intent.Declaration;
 import io.selvedge.actors.intent.Declared;
 import io.selvedge.actors.intent.IntentReading;
 import io.selvedge.actors.intent.IntentSource;
+import io.selvedge.actors.intent.LastGood;
 import io.selvedge.actors.intent.LastGood.KeptObject;
 import io.selvedge.actors.intent.ManifestError;
+import io.selvedge.actors.intent.OthersRanges;
 import io.selvedge.actors.shell.Entities;
 import io.selvedge.actors.shell.Feed;
 import io.selvedge.fabric.record.SignedRecord;
@@ -25,11 +27,10 @@ import io.selvedge.node.HeldByFabric;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.util.HashSet;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
@@ -54,20 +55,16 @@ final class FolderFeed implements AutoCloseable {
     /** Short, as whoever gets no answer has waited for it already, and others wait for this. */
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
-    private static final Duration SETTLED = Duration.ofMinutes(10);
-    private static final Duration READ_BACK = Duration.ofHours(1);
-    private static final Duration HELD_WITHIN = Duration.ofSeconds(10);
-
     /** So many are told: a large file may be wrong throughout. */
     private static final int ERRORS_MAX = 100;
 
     private final EntityCores cores;
     private final Feed feed;
-    private final HeldByFabric held;
+    private final ReadBack readBack;
     private final IntentSource source;
     private final RegistrationsFolder registrations;
     private final Semaphore news = new Semaphore(0);
-    private final Set<SignedRecord> found = new HashSet<>();
+
     private final String folder;
     private final StandingIntent standing;
     private final Consumer<Told> listener;
@@ -77,7 +74,11 @@ final class FolderFeed implements AutoCloseable {
     private @Nullable FolderWatch watch;
     private @Nullable Thread thread;
     private final long started = System.nanoTime();
-    private @Nullable Long readBack;
+    private OthersRanges others = new OthersRanges(LastGood.NOTHING);
+
+    /** Tells the status what was read last: once entities have had their word on it. */
+    private Runnable show = () -> {};
+
     private @Nullable Intent intent;
     private SortedSet<String> unfulfilled = new TreeSet<>();
     private Told said = Told.NOTHING;
@@ -111,7 +112,7 @@ final class FolderFeed implements AutoCloseable {
         this.status = status;
         this.cores = cores;
         this.feed = new Feed(entities, cores.cluster(), new SecureRandom());
-        this.held = held;
+        this.readBack = new ReadBack(feed, held, cores.signer().key());
         this.standing = new StandingIntent(folders.lastGood(), HostResolver.ofThisMachine());
         var cluster = folders.cluster();
         this.source =
@@ -176,6 +177,11 @@ final class FolderFeed implements AutoCloseable {
         return coming != null && fulfilled == null && running() < BEAT.toNanos();
     }
 
+    /** Hears what the entities of this node publish. */
+    void published(List<SignedRecord> records) {
+        readBack.published(records);
+    }
+
     /** Why somebody who was registered, or is to be, is no node now; empty for others. */
     Optional<String> absent(String node) {
         var registered = keys;
@@ -210,6 +216,7 @@ final class FolderFeed implements AutoCloseable {
                 }
                 try {
                     feed();
+                    show.run();
                     wait = BEAT;
                     unanswered = "";
                 } catch (Feed.Unanswered
@@ -223,6 +230,7 @@ final class FolderFeed implements AutoCloseable {
                         unanswered = e.toString();
                         LOG.info("the authority does not answer yet: {}", unanswered);
                     }
+                    readBack.doubt();
                     wait = PAUSE;
                     late = running() + BEAT.toNanos();
                 }
@@ -259,15 +267,18 @@ final class FolderFeed implements AutoCloseable {
         coming = taken;
         // Before anybody is asked, as answers may be long in coming.
         tell(refused, unfulfilled);
-        find();
+        readBack.run();
         unfulfilled =
                 feed.fulfil(
                         new Feed.Wish(
                                 registered.without(wanted),
                                 registered.byNode(),
                                 registered.revoked(),
-                                LocalRoutes.read()));
+                                others.and(LocalRoutes.read())));
         fulfilled = taken;
+        if (status != null) {
+            status.refuses(unfulfilled);
+        }
         tell(refused, unfulfilled);
     }
 
@@ -289,15 +300,28 @@ final class FolderFeed implements AutoCloseable {
     }
 
     private IntentReading read(Declared.Whole whole) throws IOException {
-        var reading = standing.take(folder, whole);
+        var reading = besideOwnAddresses(standing.take(folder, whole));
         if (status != null) {
-            status.wants(whole, reading);
+            show = () -> status.wants(whole, reading);
+        }
+        return reading;
+    }
+
+    private IntentReading besideOwnAddresses(IntentReading reading) {
+        var chosen = readBack.fabricCidr();
+        if (chosen != null
+                && reading instanceof IntentReading.Loaded(var wanted, var errors, var good)
+                && wanted.fabric().fabricCidr() == null) {
+            var all = new ArrayList<>(errors);
+            all.addAll(new OthersRanges(good).overlapping(chosen));
+            return new IntentReading.Loaded(wanted, all, good);
         }
         return reading;
     }
 
     private void want(IntentReading.Loaded loaded) {
         intent = loaded.intent();
+        others = new OthersRanges(loaded.good());
         if (!loaded.good().objects().equals(counting)) {
             counting = loaded.good().objects();
             taken = standing.id(loaded.good());
@@ -325,24 +349,6 @@ final class FolderFeed implements AutoCloseable {
 
     private long running() {
         return System.nanoTime() - started;
-    }
-
-    /** Reading back costs the fabric plane a look at each record: often at first, then hourly. */
-    private void find()
-            throws Feed.Unanswered, InterruptedException, ExecutionException, TimeoutException {
-        long now = running();
-        if (readBack != null && now > SETTLED.toNanos() && now - readBack < READ_BACK.toNanos()) {
-            return;
-        }
-        var records =
-                held.of(cores.signer().key())
-                        .toCompletableFuture()
-                        .get(HELD_WITHIN.toMillis(), TimeUnit.MILLISECONDS);
-        var fresh = records.stream().filter(record -> !found.contains(record)).toList();
-        feed.find(fresh);
-        found.retainAll(records);
-        found.addAll(fresh);
-        readBack = now;
     }
 
     @SafeVarargs

@@ -25,14 +25,26 @@ public record ManifestObject(YamlField fields, @Nullable Type ofList) {
     /** The kinds that are read, and the {@code apiVersion} of each. */
     static final Map<String, String> KINDS =
             Map.of(
-                    "Node", "v1",
-                    "Service", "v1",
-                    "EndpointSlice", "discovery.k8s.io/v1",
-                    "Community", "fabedge.io/v1alpha1",
-                    "Cluster", "fabedge.io/v1alpha1",
-                    "Fabric", "selvedge.io/v1alpha1",
-                    "Lab", "selvedge.io/v1alpha1",
-                    "IPPool", "crd.projectcalico.org/v1");
+                    "Node",
+                    "v1",
+                    "Service",
+                    "v1",
+                    "ServiceCIDR",
+                    "networking.k8s.io/v1",
+                    "EndpointSlice",
+                    "discovery.k8s.io/v1",
+                    "Community",
+                    "fabedge.io/v1alpha1",
+                    "Cluster",
+                    "fabedge.io/v1alpha1",
+                    "Fabric",
+                    "selvedge.io/v1alpha1",
+                    "Lab",
+                    "selvedge.io/v1alpha1",
+                    "IPAMBlock",
+                    "crd.projectcalico.org/v1",
+                    "IPPool",
+                    "crd.projectcalico.org/v1");
 
     /** Those whose names count within a namespace. */
     private static final Set<String> NAMESPACED = Set.of("Service", "EndpointSlice");

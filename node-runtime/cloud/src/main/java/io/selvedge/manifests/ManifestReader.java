@@ -93,7 +93,9 @@ public final class ManifestReader {
             case "fabedge.io/v1alpha1 Community" -> OwnManifests.community(fields);
             case "fabedge.io/v1alpha1 Cluster" -> OwnManifests.cluster(fields);
             case "selvedge.io/v1alpha1 Fabric" -> OwnManifests.fabric(fields, leftOut);
+            case "networking.k8s.io/v1 ServiceCIDR" -> ServiceManifests.cidrs(fields);
             case "selvedge.io/v1alpha1 Lab" -> OwnManifests.lab(fields);
+            case "crd.projectcalico.org/v1 IPAMBlock" -> CalicoManifests.block(fields);
             case "crd.projectcalico.org/v1 IPPool" -> CalicoManifests.pool(fields);
             default -> throw unknown(type.apiVersion(), type.kind());
         };

@@ -4,6 +4,7 @@ package io.selvedge.manifests;
 
 import io.selvedge.actors.intent.Declaration;
 import io.selvedge.actors.intent.Declaration.Connector;
+import io.selvedge.actors.intent.Declaration.OfBlock;
 import io.selvedge.actors.intent.Declaration.OfCluster;
 import io.selvedge.actors.intent.Declaration.OfCommunity;
 import io.selvedge.actors.intent.Declaration.OfEndpoints;
@@ -12,6 +13,7 @@ import io.selvedge.actors.intent.Declaration.OfLab;
 import io.selvedge.actors.intent.Declaration.OfNode;
 import io.selvedge.actors.intent.Declaration.OfPool;
 import io.selvedge.actors.intent.Declaration.OfService;
+import io.selvedge.actors.intent.Declaration.OfServiceCidr;
 import io.selvedge.actors.intent.Declaration.ServicePod;
 import io.selvedge.actors.intent.IntentAssembly;
 import io.selvedge.actors.intent.Located;
@@ -31,6 +33,8 @@ import org.snakeyaml.engine.v2.common.FlowStyle;
 
 /** Gives the shortest manifest from which {@link ManifestReader} reads the same declaration. */
 public final class ManifestWriter {
+    private static final String CALICO = "crd.projectcalico.org/v1";
+
     private ManifestWriter() {}
 
     /** A manifest of these, a document each: the same text in every process. */
@@ -66,12 +70,24 @@ public final class ManifestWriter {
                             Map.of("cidrs", texts(cidrs)));
             case OfPool(var name, _, var cidr) ->
                     object(
-                            "crd.projectcalico.org/v1",
+                            CALICO,
                             "IPPool",
                             Map.of("name", name),
                             cidr == null
                                     ? Map.of("disabled", true)
                                     : Map.of("cidr", cidr.value().toString()));
+            case OfBlock(var name, _, var node, var cidr) -> {
+                var spec = new TreeMap<String, Object>();
+                spec.put("cidr", cidr.value().toString());
+                putUnlessEmpty(spec, "affinity", node.isEmpty() ? "" : CalicoManifests.HOST + node);
+                yield object(CALICO, "IPAMBlock", Map.of("name", name), spec);
+            }
+            case OfServiceCidr(var name, _, var cidrs) ->
+                    object(
+                            "networking.k8s.io/v1",
+                            "ServiceCIDR",
+                            Map.of("name", name),
+                            Map.of("cidrs", texts(cidrs)));
             case OfLab(var name, _) ->
                     object("selvedge.io/v1alpha1", "Lab", Map.of("name", name), Map.of());
         };

@@ -37,6 +37,15 @@ final class ServiceManifests {
 
     private ServiceManifests() {}
 
+    static Declaration cidrs(YamlField document) throws ManifestFault {
+        var name = document.get("metadata", "metadata: { name: ... }").get("name", "name: ...");
+        var cidrs =
+                document.get("spec", "spec: { cidrs: [10.96.0.0/16] }")
+                        .get("cidrs", "cidrs: [10.96.0.0/16]");
+        return new Declaration.OfServiceCidr(
+                Literals.name(name), name.place(), Literals.cidrs(cidrs));
+    }
+
     static Declaration service(YamlField document) throws ManifestFault {
         var metadata = document.get("metadata", "metadata: { namespace: shop, name: till }");
         var name = metadata.get("name", "name: till");

@@ -20,7 +20,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class Removal {
     private static final List<String> KINDS =
-            List.of("Node", "Community", "Fabric", "Service", "EndpointSlice", "Cluster", "IPPool");
+            List.of(
+                    "Node",
+                    "Community",
+                    "Fabric",
+                    "Service",
+                    "EndpointSlice",
+                    "Cluster",
+                    "ServiceCIDR",
+                    "IPPool",
+                    "IPAMBlock");
 
     private Removal() {}
 

@@ -10,6 +10,7 @@ import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.api.Story;
 import io.selvedge.authority.Enrolment.Result.Enrolled;
 import io.selvedge.fabric.record.SignedRecord;
+import io.selvedge.membership.Answers;
 import io.selvedge.membership.ClusterPlane;
 import io.selvedge.membership.ClusterSettings;
 import io.selvedge.membership.ClusterTimings;
@@ -40,6 +41,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -50,6 +52,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -126,6 +129,23 @@ class CloudAuthorityTest {
         return newest;
     }
 
+    /** No manifest shows it: only the entity knows that gives addresses and keys to nodes. */
+    @Test
+    void saysWhatItsEntitiesRefuse() throws Exception {
+        Enrolment.run(folders, journal(), new TreeSet<>());
+        var registrations = new RegistrationsFolder(folders.registrations());
+        registrations.put("edge2", registrations.of("edge1"));
+
+        run(
+                Set.of(),
+                _ ->
+                        await().atMost(SOON)
+                                .untilAsserted(() ->
+                                        assertThat(ask("/v1/status"))
+                                                .contains(
+                                                        "node edge2 is registered with a key of another node")));
+    }
+
     @Test
     void takesWhatNodesReportOnceTheClusterPlaneStands() throws Exception {
         var hello = new ReportMessage.Hello(7, 0);
@@ -183,6 +203,36 @@ class CloudAuthorityTest {
                 cloud.close();
                 await().atMost(SOON).until(() -> cloud.uptime().isZero() && edge.uptime().isZero());
             }
+        }
+    }
+
+    @Test
+    void ofThoseThatCouldWriteToKubernetesOneDoes() throws Exception {
+        var places = List.of(ADDRESS, EDGE, IpAddress.parse("127.0.81.3"));
+        var turns = new CopyOnWriteArrayList<String>();
+        var planes = new ArrayList<ClusterPlane>();
+        try {
+            for (var place : places) {
+                int number = planes.size();
+                var duty = new SingleDuty("writer", turn -> turns.add(number + " " + turn));
+                var plane =
+                        plane(
+                                place,
+                                ClusterSettings.CLOUD,
+                                Role.CLOUD,
+                                stores(place),
+                                number == 0 ? new Answers((_, _) -> "") : duty);
+                planes.add(plane);
+                plane.update(List.of(ADDRESS));
+                await().atMost(SOON).until(() -> isUpWith(plane, planes.size()));
+            }
+            await().atMost(SOON).until(() -> !turns.isEmpty());
+            planes.get(1).kill();
+
+            await().atMost(SOON).until(() -> turns.size() > 2);
+            assertThat(turns).containsExactly("1 true", "1 false", "2 true");
+        } finally {
+            planes.forEach(ClusterPlane::close);
         }
     }
 

@@ -102,17 +102,26 @@ class IntentAssemblyProperties {
                 spec: { cidrs: [10.%d.0.0/16] }
                 """
                         .formatted(random.nextInt(5) > 0 ? 50 : 244));
-        for (int pool = random.nextInt(9); pool < 3; pool++) {
+        for (int block = random.nextInt(9); block < 3; block++) {
             text.append(
                     """
                     ---
                     apiVersion: crd.projectcalico.org/v1
+                    kind: IPAMBlock
+                    metadata: { name: block%d }
+                    spec: { cidr: 10.244.%d.64/26, affinity: "host:node%d" }
+                    ---
+                    apiVersion: crd.projectcalico.org/v1
                     kind: IPPool
-                    metadata: { name: pool%d }
+                    metadata: { name: pool%1$d }
                     spec: { cidr: 10.%d.0.0/16, disabled: %b }
                     """
                             .formatted(
-                                    pool, random.nextInt(3) > 0 ? 244 : 96, random.nextBoolean()));
+                                    block,
+                                    random.nextInt(10),
+                                    random.nextInt(4),
+                                    random.nextInt(3) > 0 ? 244 : 96,
+                                    random.nextBoolean()));
         }
         return text.toString();
     }

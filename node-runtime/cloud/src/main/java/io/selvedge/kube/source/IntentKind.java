@@ -14,7 +14,9 @@ public enum IntentKind {
     CLUSTER("fabedge.io", "v1alpha1", "Cluster", "clusters", Life.SELDOM_ENDS),
     SERVICE("", "v1", "Service", "services", Life.COMES_AND_GOES),
     ENDPOINTS("discovery.k8s.io", "v1", "EndpointSlice", "endpointslices", Life.COMES_AND_GOES),
-    POOL(IntentKind.CALICO, "v1", "IPPool", "ippools", Life.SELDOM_ENDS);
+    SERVICE_CIDR("networking.k8s.io", "v1", "ServiceCIDR", "servicecidrs", Life.COMES_AND_GOES),
+    POOL(IntentKind.CALICO, "v1", "IPPool", "ippools", Life.SELDOM_ENDS),
+    BLOCK(IntentKind.CALICO, "v1", "IPAMBlock", "ipamblocks", Life.COMES_AND_GOES);
 
     private static final String CALICO = "crd.projectcalico.org";
 
@@ -57,7 +59,7 @@ public enum IntentKind {
 
     /** Whether a cluster may do without the kind, and get it later. */
     boolean mayBeMissing() {
-        return group.equals(CALICO);
+        return group.equals(CALICO) || this == SERVICE_CIDR;
     }
 
     /** Whether the fabric cannot go on without a word of them. */

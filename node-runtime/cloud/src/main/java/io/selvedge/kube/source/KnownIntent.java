@@ -7,7 +7,6 @@ import io.selvedge.actors.intent.Declared;
 import io.selvedge.actors.intent.Declared.Rejection;
 import io.selvedge.actors.intent.SourcePlace;
 import io.selvedge.kube.source.KnownObjects.Doubt;
-import io.selvedge.kube.source.KnownObjects.Known;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -21,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * What is wanted by all that an API server has said so far. An object whose end, or return, or
@@ -70,7 +68,10 @@ final class KnownIntent {
     }
 
     void take(IntentKind kind, ServerNews news, Instant now) {
-        if (kind.comesAndGoes() && news instanceof ServerNews.Complete all) {
+        if (kind.comesAndGoes()
+                && news instanceof ServerNews.Complete all
+                // Calico may be gone for good, which somebody can confirm.
+                && !(kind == IntentKind.BLOCK && all.objects().isEmpty())) {
             of(kind).believe(all);
         } else {
             of(kind).take(news, now);
@@ -149,7 +150,11 @@ final class KnownIntent {
     /** One error for all, as they have one cause and one way out. */
     private List<Rejection> doubted(IntentKind kind, Doubt doubt) {
         var objects = of(kind).objects();
-        var names = objects.keySet().stream().filter(name -> is(objects.get(name), doubt)).toList();
+        var names =
+                objects.entrySet().stream()
+                        .filter(each -> each.getValue().doubt() == doubt)
+                        .map(Map.Entry::getKey)
+                        .toList();
         if (names.isEmpty()) {
             return List.of();
         }
@@ -180,10 +185,6 @@ final class KnownIntent {
         return names.stream()
                 .map(name -> new Rejection(Declaration.key(kind.title(), name), error))
                 .toList();
-    }
-
-    private static boolean is(@Nullable Known known, Doubt doubt) {
-        return known != null && known.doubt() == doubt;
     }
 
     /** Whether all that the server says counts. */

@@ -10,6 +10,7 @@ import io.selvedge.kube.source.ApiSession.Heard;
 import io.selvedge.model.Backoff;
 import io.selvedge.node.status.SteadyClock;
 import java.io.IOException;
+import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -173,10 +174,17 @@ public final class KubernetesIntentSource implements IntentSource {
 
     private Declared trouble(Throwable failed) {
         Throwable cause = failed;
+        boolean distrusted = false;
         while (cause.getCause() != null) {
             cause = cause.getCause();
+            distrusted |= cause instanceof CertificateException;
         }
         var said = cause.getMessage() == null ? cause.toString() : cause.getMessage();
+        if (distrusted) {
+            said =
+                    "its certificate is not believed (%s): see to the CA of the kubeconfig, and to both clocks"
+                            .formatted(said);
+        }
         return new Declared.Unreadable(
                 heardAt == null
                         ? "the API server of %s has told nothing yet: %s".formatted(access, said)

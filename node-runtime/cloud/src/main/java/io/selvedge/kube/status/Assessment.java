@@ -80,7 +80,7 @@ record Assessment(ClusterIntent wanted, Set<String> places, @Nullable AskedNodes
                         Respect.CARRIES, asked == null ? NOBODY_ASKED : node(object.name(), asked));
             }
             case CLUSTER -> findings.put(Respect.ACCEPTED, accepted(object, false));
-            case SERVICE, ENDPOINTS, POOL -> {}
+            case SERVICE, ENDPOINTS, SERVICE_CIDR, POOL, BLOCK -> {}
         }
         return findings;
     }

@@ -9,9 +9,13 @@ import io.selvedge.actors.intent.Declared;
 import io.selvedge.actors.intent.Declared.Rejection;
 import io.selvedge.actors.intent.IntentReading;
 import io.selvedge.actors.intent.ManifestError;
+import io.selvedge.kube.source.IntentKind;
 import io.selvedge.model.Intent;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +32,11 @@ record ClusterIntent(
         Set<Rejection> rejections,
         List<ManifestError> errors,
         @Nullable Intent intent) {
+    private static final Pattern NAMED = Pattern.compile("\\b(node|Community) (\\S+)");
+
+    /** No fault of its object: that it does not carry says so. */
+    private static final String NOT_JOINED = "has no registered keys yet";
+
     ClusterIntent {
         declarations = Set.copyOf(declarations);
         rejections = Set.copyOf(rejections);
@@ -52,6 +61,33 @@ record ClusterIntent(
             case IntentReading.Unreadable _ ->
                     new ClusterIntent(declarations, rejections, List.of(), null);
         };
+    }
+
+    /**
+     * With what the authority's entities refuse of it, each at the object that its sentence names
+     * first.
+     */
+    ClusterIntent refused(Collection<String> sentences) {
+        var all = new ArrayList<>(errors);
+        sentences.stream()
+                .filter(sentence -> !sentence.contains(NOT_JOINED))
+                .map(ClusterIntent::error)
+                .forEach(all::add);
+        return new ClusterIntent(declarations, rejections, all, intent);
+    }
+
+    private static ManifestError error(String sentence) {
+        var named = NAMED.matcher(sentence);
+        var place =
+                !named.find()
+                        ? "the authority"
+                        : (named.group(1).equals("node") ? IntentKind.NODE : IntentKind.COMMUNITY)
+                                        .plural()
+                                + "/"
+                                + named.group(2);
+        var parts = sentence.split("; ", 2);
+        return new ManifestError(
+                place, 0, 0, "", parts[0], parts.length > 1 ? parts[1] : "see 'selvedge status'");
     }
 
     /** Whether it was made with what the object says now, and not with what it said before. */

@@ -16,6 +16,7 @@ import java.net.HttpURLConnection;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -68,6 +69,8 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
     private final Thread thread;
     private volatile @Nullable ClusterIntent wanted;
     private volatile @Nullable String trouble;
+    private volatile List<String> refused = List.of();
+    private volatile boolean writes;
     private Backoff calm = Backoff.between(Duration.ofSeconds(1), Duration.ofMinutes(5));
     private Backoff retry = Backoff.between(Duration.ofSeconds(1), Duration.ofMinutes(2));
 
@@ -123,6 +126,21 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
         }
     }
 
+    /** Hears sentences on what the authority's entities do not do of it. */
+    public void refuses(Collection<String> sentences) {
+        var now = List.copyOf(sentences);
+        if (!now.equals(refused)) {
+            refused = now;
+            news.release();
+        }
+    }
+
+    /** Says whether it is this cloud node's turn; before, it only listens. */
+    public void writes(boolean now) {
+        writes = now;
+        news.release();
+    }
+
     /** Why objects may say what is no longer true; empty while nothing is wrong. */
     public Optional<String> trouble() {
         return Optional.ofNullable(trouble);
@@ -171,13 +189,14 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
     /** Writes what is due, and gives when to look again. */
     private Instant look() throws InterruptedException {
         var intent = wanted;
-        if (intent == null) {
+        if (intent == null || !writes) {
+            trouble = null;
             return now().plus(calm.max());
         }
         var answer = nodes.inquiry().apply(List.of("checks"));
         var asked = answer == null ? null : AskedNodes.parse(answer).orElse(null);
         var shown = Map.copyOf(objects);
-        var assessment = new Assessment(intent, shown.keySet(), asked);
+        var assessment = new Assessment(intent.refused(refused), shown.keySet(), asked);
         var found = due.of(shown.values(), assessment::of, now(), date());
         if (!found.changes().isEmpty()) {
             write(found.changes());
@@ -192,6 +211,9 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
         // Made anew each time, as what it holds would be idle for hours, and tokens are replaced.
         try (var api = new StatusApi(access)) {
             for (var change : changes) {
+                if (!writes) {
+                    return;
+                }
                 try {
                     write(api, change);
                 } catch (KubernetesClientException failed) {

@@ -26,6 +26,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a real API server seldom does: this one has no objects, and takes its time. */
 class KubernetesIntentSourceTest {
@@ -45,6 +47,7 @@ class KubernetesIntentSourceTest {
     private final HttpServer server;
     private volatile Duration slowness = Duration.ZERO;
     private volatile String denied = "none";
+    private volatile int refusal = 403;
     @TempDir private Path folder = Path.of("");
 
     KubernetesIntentSourceTest() throws IOException {
@@ -75,7 +78,7 @@ class KubernetesIntentSourceTest {
                 lists.incrementAndGet();
             }
             if (exchange.getRequestURI().getPath().endsWith(denied)) {
-                exchange.sendResponseHeaders(403, -1);
+                exchange.sendResponseHeaders(refusal, -1);
                 return;
             }
             exchange.sendResponseHeaders(200, 0);
@@ -160,6 +163,22 @@ class KubernetesIntentSourceTest {
         try (var source = source()) {
             source.start(heard::add);
             await().atMost(Duration.ofSeconds(20)).until(() -> version().read() == 7);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {410, 429, 500})
+    void aListThatFailsIsNotEmptyAndIsAskedForAgain(int code) throws IOException {
+        refusal = code;
+        denied = "clusters";
+        try (var source = source()) {
+            source.start(heard::add);
+            await().atMost(Duration.ofMinutes(1)).until(() -> !heard.isEmpty());
+            assertThat(heard).allMatch(Declared.Unreadable.class::isInstance);
+
+            denied = "none";
+            await().atMost(Duration.ofMinutes(1))
+                    .until(() -> heard.getLast() instanceof Declared.Whole);
         }
     }
 }

@@ -64,6 +64,7 @@ class KubernetesStatusTest {
             var fabric = new ToldFabric();
             status.saw(
                     IntentKind.COMMUNITY, named("line-1"), fabric.declaredBy("communities/line-1"));
+            status.writes(true);
             status.wants(fabric.declared(), fabric.reading());
 
             await().atMost(Duration.ofSeconds(40)).until(() -> status.trouble().isPresent());
@@ -89,6 +90,7 @@ class KubernetesStatusTest {
                 status.saw(
                         IntentKind.COMMUNITY, named(name), fabric.declaredBy("communities/line-1"));
             }
+            status.writes(true);
             status.wants(fabric.declared(), fabric.reading());
             await().atMost(Duration.ofSeconds(40)).until(() -> askedFor.size() == 3);
         } finally {
