@@ -5,8 +5,11 @@ package io.selvedge.kube.source;
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.ConfigBuilder;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.CertificateException;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 public record ApiAccess(@Nullable Path kubeconfig) {
     private static final int CONNECT_MILLIS = 5_000;
     private static final int ANSWER_MILLIS = 30_000;
+    private static final String DISTRUSTED = "its certificate is not believed";
 
     /** Read anew each time: tokens and certificates are replaced while we run. */
     public Config config() throws IOException {
@@ -35,6 +39,22 @@ public record ApiAccess(@Nullable Path kubeconfig) {
                 .withWatchReconnectLimit(0)
                 .withOnlyHttpWatches(true)
                 .build();
+    }
+
+    /** What kept a client from its answer, for people. */
+    public static String why(Throwable failed) {
+        var cause = failed.getCause();
+        var said =
+                cause != null
+                        ? why(cause)
+                        : Objects.requireNonNullElse(failed.getMessage(), failed.toString());
+        return switch (failed) {
+            case ConnectException _ -> "nobody takes the connection";
+            case CertificateException _ when !said.startsWith(DISTRUSTED) ->
+                    "%s (%s): see to the CA of the kubeconfig, and to both clocks"
+                            .formatted(DISTRUSTED, said);
+            default -> said;
+        };
     }
 
     @Override

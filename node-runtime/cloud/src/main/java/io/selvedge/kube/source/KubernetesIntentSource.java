@@ -10,7 +10,6 @@ import io.selvedge.kube.source.ApiSession.Heard;
 import io.selvedge.model.Backoff;
 import io.selvedge.node.status.SteadyClock;
 import java.io.IOException;
-import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -173,18 +172,7 @@ public final class KubernetesIntentSource implements IntentSource {
     }
 
     private Declared trouble(Throwable failed) {
-        Throwable cause = failed;
-        boolean distrusted = false;
-        while (cause.getCause() != null) {
-            cause = cause.getCause();
-            distrusted |= cause instanceof CertificateException;
-        }
-        var said = cause.getMessage() == null ? cause.toString() : cause.getMessage();
-        if (distrusted) {
-            said =
-                    "its certificate is not believed (%s): see to the CA of the kubeconfig, and to both clocks"
-                            .formatted(said);
-        }
+        var said = ApiAccess.why(failed);
         return new Declared.Unreadable(
                 heardAt == null
                         ? "the API server of %s has told nothing yet: %s".formatted(access, said)

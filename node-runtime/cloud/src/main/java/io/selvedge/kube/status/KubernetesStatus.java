@@ -278,11 +278,7 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
                     ? said + "; kubectl apply -f deploy/rbac"
                     : said;
         }
-        Throwable cause = failed;
-        while (cause.getCause() != null) {
-            cause = cause.getCause();
-        }
-        return cause.getMessage() == null ? cause.toString() : cause.getMessage();
+        return ApiAccess.why(failed);
     }
 
     private static Instant now() {
