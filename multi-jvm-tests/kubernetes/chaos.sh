@@ -32,13 +32,16 @@ killed() { signal KILL kube-apiserver; await says 'last heard'; serve; }
 stopped() { signal STOP kube-apiserver; await says 'last heard'; signal CONT kube-apiserver; }
 slow() { for _ in 1 2 3 4; do signal STOP kube-apiserver; sleep 6; signal CONT kube-apiserver; sleep 0.3; done; }
 without_etcd() { signal KILL etcd; sleep 45; start etcd; await kubectl get --raw /readyz; }
-too_many() { # a level of priority that has no seat
+too_many() { # a level of priority that takes one request at a time, and a slow one in it
   cat >seatless.yaml <<END
 { apiVersion: flowcontrol.apiserver.k8s.io/v1, kind: PriorityLevelConfiguration, metadata: { name: seatless },
   spec: { type: Limited, limited: { nominalConcurrencyShares: 0, borrowingLimitPercent: 0, limitResponse: { type: Reject } } } }
 END
   kubectl apply -f "$PWD/seatless.yaml"
-  seat seatless; await says 'last heard'; seat workload-low
+  seat seatless; sleep 2
+  sleep 50 | "${inside[@]}" curl -so /dev/null --noproxy '*' --cacert ca.crt -X POST -T - -H 'Content-Type: application/json' \
+    --oauth2-bearer "$(grep -oP 'token: \K\S+' cloud.kubeconfig)" https://127.0.0.1:6443/api/v1/namespaces/default/events &
+  await says 'last heard'; seat workload-low
 }
 seat() {
   kubectl patch flowschema service-accounts --type=merge -p "metadata: { annotations: { apf.kubernetes.io/autoupdate-spec: 'false' } }

@@ -23,6 +23,7 @@ import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
@@ -49,6 +50,7 @@ final class ApiSession implements AutoCloseable {
     private final EnumSet<IntentKind> missing = EnumSet.noneOf(IntentKind.class);
     private long newest;
     private @Nullable Thread heart;
+    private volatile @Nullable RuntimeException refusal;
 
     /** What the server said without being asked. */
     sealed interface Heard {
@@ -68,6 +70,12 @@ final class ApiSession implements AutoCloseable {
 
     BlockingQueue<Heard> heard() {
         return heard;
+    }
+
+    /** Why no sign of life has come. */
+    RuntimeException silence() {
+        return Objects.requireNonNullElseGet(
+                refusal, () -> new KubernetesClientException("it is silent"));
     }
 
     /** Asks for all objects of a kind, and waits for them; none where there is no such kind. */
@@ -142,8 +150,10 @@ final class ApiSession implements AutoCloseable {
                     heard.add(new Heard.Ended(new WatcherException("it has more kinds")));
                 }
             }
-        } catch (InterruptedException | RuntimeException silent) {
-            // Whoever misses the next beat gives the session up.
+        } catch (RuntimeException failed) {
+            refusal = failed; // Whoever misses the next beats gives the session up.
+        } catch (InterruptedException closed) {
+            // Nobody waits for another.
         }
     }
 

@@ -136,7 +136,7 @@ public final class KubernetesIntentSource implements IntentSource {
             var left = Duration.between(now(), next);
             var heard = session.heard().poll(left.toNanos(), TimeUnit.NANOSECONDS);
             if (heard == null && !now().isBefore(silent)) {
-                throw new KubernetesClientException("it is silent");
+                throw session.silence();
             }
             while (heard != null) {
                 take(heard);
