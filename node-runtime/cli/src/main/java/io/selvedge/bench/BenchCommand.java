@@ -13,6 +13,7 @@ import picocli.CommandLine.Command;
             ConvergeCommand.class,
             StartCommand.class,
             AnswersCommand.class,
+            RebootCommand.class,
             KubernetesCommand.class,
             JmhCommand.class
         },

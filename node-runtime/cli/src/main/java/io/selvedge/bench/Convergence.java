@@ -51,15 +51,11 @@ record Convergence(int edges, int busy, Progress progress) implements Benchmark 
         }
     }
 
-    private double besideLoops(Checkout build, Path manifests) throws IOException {
-        var loops = new ArrayList<Process>();
-        try {
-            for (int i = 0; i < busy; i++) {
-                loops.add(new ProcessBuilder("sh", "-c", "while :; do :; done").start());
-            }
+    private double besideLoops(Checkout build, Path manifests) {
+        try (var _ = new BusyLoops(busy)) {
             return time(build, manifests);
         } finally {
-            loops.forEach(Process::destroyForcibly);
+
             Interruptible.tidy(() -> build.selvedge("lab", "--lab", NAME, "down"));
         }
     }

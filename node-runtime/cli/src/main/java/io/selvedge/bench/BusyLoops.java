@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.bench;
+
+import io.selvedge.lab.LabException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Processes that take what processor time they get, until this is closed. */
+final class BusyLoops implements AutoCloseable {
+    private final List<Process> loops = new ArrayList<>();
+
+    BusyLoops(int count) {
+        try {
+            for (int i = 0; i < count; i++) {
+                loops.add(new ProcessBuilder("sh", "-c", "while :; do :; done").start());
+            }
+        } catch (IOException failed) {
+            close();
+            throw new LabException("cannot keep the machine busy: " + failed, failed);
+        }
+    }
+
+    @Override
+    public void close() {
+        loops.forEach(Process::destroyForcibly);
+    }
+}

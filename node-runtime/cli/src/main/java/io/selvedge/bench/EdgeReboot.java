@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.bench;
+
+import io.selvedge.bench.Figure.Unit;
+import io.selvedge.lab.Await;
+import io.selvedge.lab.Exec;
+import io.selvedge.lab.Interruptible;
+import io.selvedge.lab.LabException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.stream.Stream;
+
+/**
+ * An edge of the demo loses its processes and what they put into the kernel, and starts again; pods
+ * of others ask its pod.
+ */
+record EdgeReboot(Path manifests, int busy) implements Benchmark {
+    private static final String NAME = "bench";
+    private static final String NETNS = "selv-" + NAME + "-";
+    private static final String EDGE = "edge2";
+    private static final String POD = "10.244.2.2";
+    private static final Duration SETTLING = Duration.ofSeconds(20);
+
+    /** Less than any machine takes to boot. */
+    private static final Duration OFF = Duration.ofSeconds(10);
+
+    private static final String POWER_OFF =
+            """
+            nft flush ruleset
+            for rule in 90 91 100 210 220 40000; do ip rule del priority $rule; done
+            ip route flush table all proto 83
+            ip link del selvedge-probe
+            ip link del selvedge0
+            """;
+
+    @Override
+    public List<Figure> measure(Checkout build) {
+        try {
+            build.selvedge("lab", "--lab", NAME, "up", "-f", manifests.toString());
+            Await.pass(SETTLING);
+            build.selvedge("lab", "--lab", NAME, "kill", EDGE);
+            Exec.must(List.of("ip", "netns", "pids", NETNS + EDGE), "")
+                    .lines()
+                    .flatMap(pid -> ProcessHandle.of(Long.parseLong(pid)).stream())
+                    .forEach(ProcessHandle::destroyForcibly);
+            Exec.must(List.of("ip", "netns", "exec", NETNS + EDGE, "sh"), POWER_OFF);
+            Await.pass(OFF);
+            return boot(build);
+        } finally {
+            Interruptible.tidy(() -> build.selvedge("lab", "--lab", NAME, "down"));
+        }
+    }
+
+    private List<Figure> boot(Checkout build) {
+        try (var _ = new BusyLoops(busy);
+                var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            long start = System.nanoTime();
+            var asking =
+                    Stream.of("cloud1", "edge4")
+                            .map(from ->
+                                    CompletableFuture.supplyAsync(
+                                            () -> answered(from, start), threads))
+                            .toList();
+            build.selvedge("lab", "--lab", NAME, "start", EDGE);
+            return asking.stream().map(CompletableFuture::join).toList();
+        }
+    }
+
+    private static Figure answered(String from, long start) {
+        var ping =
+                List.of("ip", "netns", "exec", NETNS + from + "-a", "fping", "-r0", "-t100", POD);
+        if (!Await.until(Duration.ofMinutes(3), () -> Exec.run(ping, "").code() == 0)) {
+            throw new LabException(
+                    "the pod of %s does not answer that of %s".formatted(EDGE, from));
+        }
+        return new Figure(
+                from,
+                "its pod answers that of " + from,
+                Unit.SECONDS,
+                (System.nanoTime() - start) / 1e9);
+    }
+}
