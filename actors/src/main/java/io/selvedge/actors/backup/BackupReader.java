@@ -147,7 +147,7 @@ public final class BackupReader implements Rows {
         try {
             return new Line(
                     Bytes.of(bytes.toByteArray()), RowText.JSON.readTree(bytes.toByteArray()));
-        } catch (IOException noJson) {
+        } catch (IOException | NumberFormatException noJson) {
             throw damaged(noJson);
         }
     }

@@ -119,7 +119,7 @@ final class RowText {
         try {
             var says = JSON.readTree(bytes);
             return Bytes.of(JSON.writeValueAsBytes(says)).equals(Bytes.of(bytes)) ? says : null;
-        } catch (IOException noJson) {
+        } catch (IOException | NumberFormatException noJson) {
             return null;
         }
     }
