@@ -27,6 +27,10 @@ spec:
       type: string
       jsonPath: .spec.cidrs
       description: Where the cluster's pods and services are
+    - name: Accepted
+      type: string
+      jsonPath: .status.conditions[?(@.type=="Accepted")].status
+      description: Whether its addresses are nobody else's
     - name: Carries
       type: string
       jsonPath: .status.carries

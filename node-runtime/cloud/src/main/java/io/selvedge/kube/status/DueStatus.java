@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -31,6 +32,9 @@ final class DueStatus {
     private static final int AT_ONCE = 4;
 
     private static final Duration WHILE = Duration.ofMinutes(5);
+
+    /** Before a change of what is accepted: somebody made it, and waits to read what to do. */
+    private static final Duration MOMENT = Duration.ofSeconds(10);
 
     private final Map<String, Pace> paces = new HashMap<>();
 
@@ -50,11 +54,13 @@ final class DueStatus {
         private final long generation;
         private final Map<Respect, Doubt> doubts = new EnumMap<>(Respect.class);
         private Instant settled;
+        private Instant written;
 
         Pace(ShownObject object, Instant now) {
             this.uid = object.uid();
             this.generation = object.generation();
             this.settled = now;
+            this.written = now;
         }
 
         boolean isOf(ShownObject object) {
@@ -62,12 +68,16 @@ final class DueStatus {
         }
 
         /** When the next change may be written. */
-        Instant free() {
-            return settled.minus(WHILE.multipliedBy(AT_ONCE - 1));
+        Instant free(boolean ofAccepted) {
+            var free = settled.minus(WHILE.multipliedBy(AT_ONCE - 1));
+            return ofAccepted && written.plus(MOMENT).isBefore(free) ? written.plus(MOMENT) : free;
         }
 
         void take(Instant now) {
-            settled = (settled.isBefore(now) ? now : settled).plus(WHILE);
+            written = now;
+            if (!now.isBefore(free(false))) {
+                settled = (settled.isBefore(now) ? now : settled).plus(WHILE);
+            }
         }
 
         boolean isDue(Respect respect, Truth found, Instant now) {
@@ -111,10 +121,15 @@ final class DueStatus {
                 paces.put(object.place(), pace);
             }
             var next = object.saying(next(object, findings, pace, now, date));
+            var free =
+                    pace.free(
+                            !Objects.equals(
+                                    next.said().get(Respect.ACCEPTED),
+                                    object.said().get(Respect.ACCEPTED)));
             if (next.equals(object)) {
                 again = earliest(again, pace, now);
-            } else if (now.isBefore(pace.free())) {
-                again = again.isBefore(pace.free()) ? again : pace.free();
+            } else if (now.isBefore(free)) {
+                again = again.isBefore(free) ? again : free;
             } else {
                 changes.add(new StatusChange(object, next));
                 again = earliest(again, pace, now);

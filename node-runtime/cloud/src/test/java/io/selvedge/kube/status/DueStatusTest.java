@@ -10,6 +10,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** When what is found is written, and how often. */
@@ -118,5 +119,23 @@ class DueStatusTest {
                 .asString()
                 .contains("no Node is named node9");
         assertThat(carries().finding().truth()).hasToString("True");
+    }
+
+    @Test
+    void aRefusalWaitsForSecondsHoweverManyCameBefore() {
+        for (int i = 0; i < 10; i++) {
+            var refusing =
+                    new Assessment(
+                            fabric.wanted()
+                                    .refused(List.of("Community line-1 is wrong; confirm " + i)),
+                            Set.of(LINE),
+                            null);
+            var changes = due.of(List.of(line), refusing::of, now, now).changes();
+
+            assertThat(changes).hasSize(1);
+            due.wrote(changes.getFirst(), now);
+            line = changes.getFirst().next();
+            pass(Duration.ofSeconds(10));
+        }
     }
 }
