@@ -137,7 +137,7 @@ public final class Explainer {
                 List.of(here.record(), there.record()));
         if (community() && path()) {
             ike();
-            step(Link.FILTER, Step.FIREWALL, "filter", "no firewall here drops their packets");
+            step(Link.FILTER, Step.FIREWALL, "filter", "no firewall here drops the probes");
             step(Link.ROUTE, Step.ROUTE, "routes", routes());
             probes();
         }

@@ -26,12 +26,7 @@ public record OthersRanges(LastGood counting) {
     /** What is wrong with those that came after it had chosen. */
     public List<ManifestError> overlapping(Cidr chosen) {
         return ranges().filter(range -> range.value().overlaps(chosen))
-                .map(range ->
-                        range.place()
-                                .error(
-                                        "%s overlaps %s, where the nodes of the Fabric have their own addresses"
-                                                .formatted(range.value(), chosen),
-                                        "choose another, or set spec.fabricCIDR"))
+                .map(range -> Misfits.overlapsOwnAddresses(range, chosen))
                 .toList();
     }
 

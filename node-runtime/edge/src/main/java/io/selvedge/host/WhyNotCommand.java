@@ -35,7 +35,8 @@ public final class WhyNotCommand extends PairCommand {
             var both = title(answer).replace(" to ", " and ");
             text.append(
                     silent == 0
-                            ? "no link between %s is seen broken\n".formatted(both)
+                            ? "no link between %s is seen broken; probes do not meet rules for single pods or ports\n"
+                                    .formatted(both)
                             : "nobody can say yet what is wrong between %s\n".formatted(both));
         } else {
             var link = broken.text("link");
