@@ -6,6 +6,7 @@ import io.selvedge.actors.intent.Declaration.OfFabric;
 import io.selvedge.actors.intent.Declaration.OfNode;
 import io.selvedge.actors.intent.Declaration.OfService;
 import io.selvedge.actors.intent.OverlapIndex.Claim;
+import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import java.util.List;
 
@@ -110,5 +111,13 @@ final class Misfits {
                 .error(
                         "%s has no address that other nodes could reach".formatted(host.value()),
                         "correct the name, or what the resolver of this machine says of it");
+    }
+
+    static ManifestError overlapsOwnAddresses(Located<Cidr> range, Cidr own) {
+        return range.place()
+                .error(
+                        "%s overlaps %s, where the nodes of the Fabric have their own addresses"
+                                .formatted(range.value(), own),
+                        "choose another range");
     }
 }

@@ -5,6 +5,7 @@ package io.selvedge.authority;
 import io.selvedge.actors.authority.EntityCores;
 import io.selvedge.actors.intent.Declaration;
 import io.selvedge.actors.intent.Declared;
+import io.selvedge.actors.intent.Founding;
 import io.selvedge.actors.intent.IntentReading;
 import io.selvedge.actors.intent.IntentSource;
 import io.selvedge.actors.intent.LastGood;
@@ -27,7 +28,6 @@ import io.selvedge.node.HeldByFabric;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -246,6 +246,7 @@ final class FolderFeed implements AutoCloseable {
                     ExecutionException,
                     TimeoutException,
                     IOException {
+        readBack.lookForSettings();
         var refused = readIntent();
         if (status != null) {
             refused.addAll(status.trouble().stream().toList());
@@ -300,21 +301,10 @@ final class FolderFeed implements AutoCloseable {
     }
 
     private IntentReading read(Declared.Whole whole) throws IOException {
-        var reading = besideOwnAddresses(standing.take(folder, whole));
+        var founding = new Founding(cores.cluster(), readBack.fabricCidr());
+        var reading = founding.check(standing.take(folder, founding.check(whole)));
         if (status != null) {
             show = () -> status.wants(whole, reading);
-        }
-        return reading;
-    }
-
-    private IntentReading besideOwnAddresses(IntentReading reading) {
-        var chosen = readBack.fabricCidr();
-        if (chosen != null
-                && reading instanceof IntentReading.Loaded(var wanted, var errors, var good)
-                && wanted.fabric().fabricCidr() == null) {
-            var all = new ArrayList<>(errors);
-            all.addAll(new OthersRanges(good).overlapping(chosen));
-            return new IntentReading.Loaded(wanted, all, good);
         }
         return reading;
     }

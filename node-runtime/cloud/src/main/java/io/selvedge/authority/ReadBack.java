@@ -48,6 +48,17 @@ final class ReadBack {
     /** What entities have said themselves need not be shown to them. */
     void published(List<SignedRecord> records) {
         found.addAll(records);
+        noteSettings(records);
+    }
+
+    /** Unless they are known; asks no entity. */
+    void lookForSettings() throws InterruptedException, ExecutionException, TimeoutException {
+        if (fabricCidr == null) {
+            noteSettings(held());
+        }
+    }
+
+    private void noteSettings(List<SignedRecord> records) {
         for (var record : records) {
             if (record.slot().type().equals(RecordType.FABRIC_SETTINGS)
                     && record.statement().map(Statement::payload).orElse(null)
@@ -81,14 +92,18 @@ final class ReadBack {
         if (pause.equals(SELDOM)) {
             found.clear();
         }
-        var records =
-                held.of(authority)
-                        .toCompletableFuture()
-                        .get(HELD_WITHIN.toMillis(), TimeUnit.MILLISECONDS);
+        var records = held();
         var fresh = records.stream().filter(record -> !found.contains(record)).toList();
         feed.find(fresh);
         found.retainAll(new HashSet<>(records));
         published(fresh);
         last = now;
+    }
+
+    private List<SignedRecord> held()
+            throws InterruptedException, ExecutionException, TimeoutException {
+        return held.of(authority)
+                .toCompletableFuture()
+                .get(HELD_WITHIN.toMillis(), TimeUnit.MILLISECONDS);
     }
 }

@@ -100,6 +100,9 @@ public record NodeEnrolment(AuthorityFolder authority, Path manifests, Decisions
         return switch (reading) {
             case IntentReading.Loaded(var loaded, _, _) -> loaded;
             case IntentReading.Unreadable(var reason) -> throw new IOException(reason);
+            case IntentReading.Refused _ when manifests.equals(authority.folder()) ->
+                    throw new IOException(
+                            "nothing of the cluster counts yet, as its Fabric, Nodes and Communities have to be good once: 'selvedge status' says what is wrong");
             case IntentReading.Refused(var errors) -> throw OfflineAuthority.refused(errors);
         };
     }

@@ -81,7 +81,7 @@ public record NodeRoll(
 
     private ListedNode listed(String name) {
         var keys = registered.byNode().get(name);
-        var grant = keys == null ? null : grant(keys);
+        var grant = keys == null ? unrevoked(name) : grant(keys);
         var wanted = intent.nodes().get(name);
         var certificate = certificates.get(name);
         return new ListedNode(
@@ -112,5 +112,14 @@ public record NodeRoll(
         var self = believed.writerOf(keys.recordKey());
         var grant = self == null ? null : believed.grant(self);
         return grant == null ? null : grant.payload();
+    }
+
+    /** A revocation that was asked for is none before nodes believe it. */
+    private @Nullable NodeGrant unrevoked(String name) {
+        return believed.grants().values().stream()
+                .map(grant -> grant.payload())
+                .filter(grant -> grant.name().equals(name))
+                .findFirst()
+                .orElse(null);
     }
 }

@@ -32,6 +32,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The folders of the demo, from enrolment to a running authority. */
 class FolderFeedTest {
@@ -81,6 +83,35 @@ class FolderFeedTest {
                             .until(() ->
                                     news(look, before).stream()
                                             .anyMatch(FolderFeedTest::isRevocation));
+                });
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "name: beijing, name: other",
+        "10.96.0.0/16, 100.64.0.0/10",
+        "spec:, 'spec:\n  fabricCIDR: 172.30.0.0/16'"
+    })
+    void aFabricThatCannotBeThisOneHoldsNoRevocationUp(String good, String bad) throws Exception {
+        var folders = Folders.ofTheDemo(temp);
+        var enrolled = (Enrolled) Enrolment.run(folders, journal(folders), new TreeSet<>());
+        var fabric = folders.intent().resolve("fabric.yaml");
+        Files.writeString(fabric, Files.readString(fabric).replace(good, bad));
+        var registrations = new RegistrationsFolder(folders.registrations());
+        registrations.put("edge1", registrations.of("edge1").withoutTrust());
+        var problems = new AtomicReference<List<String>>(List.of());
+
+        feed(
+                folders,
+                enrolled,
+                told -> problems.set(told.problems()),
+                look -> {
+                    await().atMost(Duration.ofSeconds(20))
+                            .until(() ->
+                                    news(look, Set.of()).stream()
+                                            .anyMatch(FolderFeedTest::isRevocation));
+                    assertThat(problems.get())
+                            .anyMatch(problem -> problem.startsWith("fabric.yaml:"));
                 });
     }
 
