@@ -38,12 +38,8 @@ public final class ClusterConfig {
                         stores.keyStore().toString(),
                         tls + "key-store-password",
                         stores.password(),
-                        tls + "key-password",
-                        stores.password(),
                         tls + "trust-store",
                         stores.trustStore().toString(),
-                        tls + "trust-store-password",
-                        stores.password(),
                         "akka.cluster.roles",
                         Stream.concat(
                                         settings.roles().stream().map(Role::toString),

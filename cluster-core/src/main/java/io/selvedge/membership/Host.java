@@ -5,15 +5,15 @@ package io.selvedge.membership;
 import io.selvedge.model.IpAddress;
 
 /** The fabric address of a node as the host of an address of Akka's, which is a URI. */
-final class Host {
+public final class Host {
     private Host() {}
 
     /** One of IPv6 stands in brackets (RFC 3986). */
-    static String of(IpAddress node) {
+    public static String of(IpAddress node) {
         return node.isV6() ? "[" + node + "]" : node.toString();
     }
 
-    static IpAddress parse(String host) {
+    public static IpAddress parse(String host) {
         return IpAddress.parse(
                 host.startsWith("[") && host.endsWith("]")
                         ? host.substring(1, host.length() - 1)

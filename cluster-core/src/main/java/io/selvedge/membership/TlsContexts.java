@@ -4,20 +4,18 @@ package io.selvedge.membership;
 
 import io.selvedge.file.BoundedFile;
 import io.selvedge.file.SecretFile;
-import io.selvedge.pki.Certificates;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
-import java.security.cert.PKIXBuilderParameters;
-import java.util.Date;
-import javax.net.ssl.CertPathTrustManagerParameters;
+import java.security.cert.X509Certificate;
+import java.util.Set;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManager;
-import javax.net.ssl.TrustManagerFactory;
 
 /** TLS with a node's own certificate, trusting nobody but its fabric's CA. */
 public final class TlsContexts {
@@ -34,24 +32,43 @@ public final class TlsContexts {
             var keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
             keys.init(read(stores.keyStore(), password), password);
             var context = SSLContext.getInstance("TLSv1.3");
-            context.init(keys.getKeyManagers(), trust(read(stores.trustStore(), password)), null);
+            var trust = new DatelessTrust(read(stores.trustStore(), password));
+            context.init(keys.getKeyManagers(), new TrustManager[] {trust}, null);
             return context;
         } catch (GeneralSecurityException unusable) {
             throw new IOException(stores + " cannot be used: " + unusable.getMessage(), unusable);
         }
     }
 
-    /**
-     * Believes whom the CA has signed, whatever the clock says here or said there: certificates are
-     * looked at as of the moment when they end, which is never.
-     */
-    static TrustManager[] trust(KeyStore ca) throws GeneralSecurityException {
-        var parameters = new PKIXBuilderParameters(ca, null);
-        parameters.setDate(Date.from(Certificates.NEVER));
-        parameters.setRevocationEnabled(false); // records say who is revoked
-        var trust = TrustManagerFactory.getInstance("PKIX");
-        trust.init(new CertPathTrustManagerParameters(parameters));
-        return trust.getTrustManagers();
+    /** The CAs that a node believes. */
+    public static Set<X509Certificate> trusted(TlsStores stores) throws IOException {
+        try {
+            return Set.of(
+                    new DatelessTrust(read(stores.trustStore(), stores.password().toCharArray()))
+                            .getAcceptedIssuers());
+        } catch (GeneralSecurityException unusable) {
+            throw new IOException(stores + " cannot be used: " + unusable.getMessage(), unusable);
+        }
+    }
+
+    /** The end that is dialled, and wants a certificate of the other. */
+    public static SSLEngine server(SSLContext context) {
+        var engine = context.createSSLEngine();
+        engine.setUseClientMode(false);
+        var mutual = newestAlone();
+        mutual.setNeedClientAuth(true);
+        engine.setSSLParameters(mutual);
+        return engine;
+    }
+
+    /** The end that dials, and wants that address in the other's certificate. */
+    public static SSLEngine client(SSLContext context, String host, int port) {
+        var engine = context.createSSLEngine(host, port);
+        engine.setUseClientMode(true);
+        var parameters = newestAlone();
+        parameters.setEndpointIdentificationAlgorithm("HTTPS");
+        engine.setSSLParameters(parameters);
+        return engine;
     }
 
     private static KeyStore read(Path file, char[] password)

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.pki;
 
+import io.selvedge.model.Bytes;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
@@ -10,6 +11,7 @@ import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.SecureRandom;
+import java.security.Signature;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -34,8 +36,8 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
 /**
  * The project's own X.509 authority, one per cluster. Its certificates carry the nodes' IKE keys
- * into TLS. They name no end of validity (RFC 5280, 4.1.2.5): trust ends by revocation, and a date
- * must cut off nobody.
+ * into TLS. They name no end of validity (RFC 5280, 4.1.2.5) unless one is asked for: trust ends by
+ * revocation, and a date must cut off nobody.
  */
 public record CertificateAuthority(PrivateKey privateKey, X509Certificate certificate) {
     /** Before the time of issuing: the clock of an edge may be behind. */
@@ -45,7 +47,13 @@ public record CertificateAuthority(PrivateKey privateKey, X509Certificate certif
     public static CertificateAuthority create(String cluster, Instant now, SecureRandom random) {
         var keys = IkeKeys.generate(random);
         var name = name("Selvedge CA", cluster);
-        var builder = builder(name, name, keys.publicKey(), now, random);
+        var builder =
+                builder(
+                        name,
+                        name,
+                        keys.publicKey(),
+                        new Validity(now, Certificates.NEVER),
+                        random);
         try {
             var ids = new JcaX509ExtensionUtils();
             builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(0))
@@ -66,6 +74,15 @@ public record CertificateAuthority(PrivateKey privateKey, X509Certificate certif
      * and key; peers check the address that they dial against it.
      */
     public X509Certificate issue(Holder holder, IkeKey key, Instant now, SecureRandom random) {
+        return issue(holder, key, new Validity(now, Certificates.NEVER), random);
+    }
+
+    /** From when a certificate is issued until it ends. */
+    public record Validity(Instant now, Instant until) {}
+
+    /** The same, with an end. */
+    public X509Certificate issue(
+            Holder holder, IkeKey key, Validity validity, SecureRandom random) {
         var publicKey = IkeKeys.publicKey(key);
         var issuer = X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded());
         var subjectName = name(holder.name(), holder.cluster());
@@ -81,7 +98,7 @@ public record CertificateAuthority(PrivateKey privateKey, X509Certificate certif
                         new KeyPurposeId[] {
                             KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth
                         });
-        var builder = builder(issuer, subjectName, publicKey, now, random);
+        var builder = builder(issuer, subjectName, publicKey, validity, random);
         try {
             var ids = new JcaX509ExtensionUtils();
             builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
@@ -94,6 +111,18 @@ public record CertificateAuthority(PrivateKey privateKey, X509Certificate certif
                             ids.createAuthorityKeyIdentifier(certificate));
             return sign(builder, privateKey, random);
         } catch (GeneralSecurityException | IOException impossible) {
+            throw new IllegalStateException(impossible);
+        }
+    }
+
+    /** Signs what is no certificate; {@link Certificates#vouches} checks it. */
+    public Bytes vouch(Bytes said) {
+        try {
+            var signature = Signature.getInstance(certificate.getSigAlgName());
+            signature.initSign(privateKey);
+            signature.update(said.toArray());
+            return Bytes.of(signature.sign());
+        } catch (GeneralSecurityException impossible) {
             throw new IllegalStateException(impossible);
         }
     }
@@ -129,12 +158,16 @@ public record CertificateAuthority(PrivateKey privateKey, X509Certificate certif
     }
 
     private static X509v3CertificateBuilder builder(
-            X500Name issuer, X500Name subject, PublicKey key, Instant now, SecureRandom random) {
+            X500Name issuer,
+            X500Name subject,
+            PublicKey key,
+            Validity validity,
+            SecureRandom random) {
         return new JcaX509v3CertificateBuilder(
                 issuer,
                 new BigInteger(126, random).setBit(126),
-                Date.from(now.minus(BACKDATED)),
-                Date.from(Certificates.NEVER),
+                Date.from(validity.now().minus(BACKDATED)),
+                Date.from(validity.until()),
                 subject,
                 key);
     }

@@ -4,6 +4,8 @@ package io.selvedge.pki;
 
 import io.selvedge.model.Bytes;
 import java.io.ByteArrayInputStream;
+import java.security.GeneralSecurityException;
+import java.security.Signature;
 import java.security.cert.CertificateEncodingException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
@@ -42,5 +44,27 @@ public final class Certificates {
 
     public static String toPem(X509Certificate certificate) {
         return Pem.CERTIFICATE.of(der(certificate).toArray());
+    }
+
+    /** Whether a CA signed it. */
+    public static boolean isOf(X509Certificate certificate, X509Certificate issuer) {
+        try {
+            certificate.verify(issuer.getPublicKey());
+            return true;
+        } catch (GeneralSecurityException anothers) {
+            return false;
+        }
+    }
+
+    /** Whether a CA {@linkplain CertificateAuthority#vouch signed} these bytes. */
+    public static boolean vouches(X509Certificate issuer, Bytes said, Bytes signed) {
+        try {
+            var signature = Signature.getInstance(issuer.getSigAlgName());
+            signature.initVerify(issuer.getPublicKey());
+            signature.update(said.toArray());
+            return signature.verify(signed.toArray());
+        } catch (GeneralSecurityException none) {
+            return false;
+        }
     }
 }

@@ -36,6 +36,16 @@ public record TlsIdentity(
         return store(password.toCharArray(), store -> store.setCertificateEntry("ca", authority));
     }
 
+    /** The same, and a second one's, while one follows the other. */
+    public byte[] trustStore(String password, X509Certificate second) {
+        return store(
+                password.toCharArray(),
+                store -> {
+                    store.setCertificateEntry("ca", authority);
+                    store.setCertificateEntry("second", second);
+                });
+    }
+
     public static String password(SecureRandom random) {
         byte[] bytes = new byte[PASSWORD_BYTES];
         random.nextBytes(bytes);

@@ -9,8 +9,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import akka.actor.ActorSystem;
+import io.selvedge.pki.CertificateAuthority;
+import io.selvedge.pki.IkeKeys;
+import io.selvedge.pki.TlsIdentity;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Instant;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -49,6 +55,38 @@ class ArteryTlsTest {
             try {
                 await().until(() -> other.answersAt(door));
                 assertThat(own.answersAt(door)).isFalse();
+            } finally {
+                system.terminate();
+            }
+        }
+    }
+
+    @Test
+    void aNewCertificateCountsWithoutARestart() throws Exception {
+        try (var nodes = new TestNodes(folder)) {
+            var settings = nodes.cloud(CLOUD1);
+            var system =
+                    ActorSystem.create("selvedge", ClusterConfig.render(settings, Tenant.NONE));
+            var random = new SecureRandom();
+            var keys = IkeKeys.generate(random);
+            var longAgo =
+                    new CertificateAuthority.Validity(Instant.EPOCH, Instant.EPOCH.plusSeconds(60));
+            var ranOut =
+                    nodes.authority.issue(
+                            new CertificateAuthority.Holder("test", "node", CLOUD1),
+                            keys.ikeKey(),
+                            longAgo,
+                            random);
+            try (var before = dial(settings, "TLSv1.3")) {
+                assertThat(before.getSession().getPeerCertificates()).doesNotContain(ranOut);
+                var identity =
+                        new TlsIdentity(keys.privateKey(), ranOut, nodes.authority.certificate());
+                Files.write(
+                        settings.stores().keyStore(),
+                        identity.keyStore(settings.stores().password()));
+                try (var after = dial(settings, "TLSv1.3")) {
+                    assertThat(after.getSession().getPeerCertificates()).contains(ranOut);
+                }
             } finally {
                 system.terminate();
             }

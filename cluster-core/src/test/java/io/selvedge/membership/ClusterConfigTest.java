@@ -48,9 +48,8 @@ class ClusterConfigTest {
             var artery = config.getConfig("akka.remote.artery");
             assertThat(artery.getString("canonical.hostname")).isEqualTo("127.0.77.11");
             assertThat(artery.getString("transport")).isEqualTo("tls-tcp");
-            var tls = artery.getConfig("ssl.config-ssl-engine");
-            assertThat(tls.getBoolean("hostname-verification")).isTrue();
-            assertThat(tls.getBoolean("require-mutual-authentication")).isTrue();
+            assertThat(artery.getString("ssl.ssl-engine-provider"))
+                    .isEqualTo(ArteryTls.class.getName());
             assertThat(config.getString("akka.coordinated-shutdown.exit-jvm")).isEqualTo("off");
             assertThat(config.getString("akka.cluster.multi-data-center.self-data-center"))
                     .isEqualTo("plant-a");

@@ -118,6 +118,11 @@ public final class Trust {
         return isAuthority(key) && !revokedByAuthority.contains(key);
     }
 
+    /** Whether a key may say anything of anybody. */
+    public boolean isUnlimited(RecordKey key) {
+        return unlimited(key) != null && !isRevoked(key);
+    }
+
     /** Whether the same keys are heeded, with the same limits. */
     public boolean sameAuthorities(Trust other) {
         return authorities.equals(other.authorities)
