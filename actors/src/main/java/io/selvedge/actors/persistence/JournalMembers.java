@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.persistence;
 
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import javax.sql.DataSource;
@@ -25,6 +26,9 @@ public final class JournalMembers {
     private final DataSource database;
     private final JournalClaim claim;
 
+    /** Members could not tell while the database was away: they have some beats to do so. */
+    private volatile long doubtedUntil = System.nanoTime();
+
     JournalMembers(DataSource database, JournalClaim claim) {
         this.database = database;
         this.claim = claim;
@@ -35,11 +39,8 @@ public final class JournalMembers {
         if (claim.isAlone()) {
             return;
         }
-        var sql = "UPDATE authority_seat SET last_member = CURRENT_TIMESTAMP WHERE node = ?";
-        try (var connection = database.getConnection();
-                var update = connection.prepareStatement(sql)) {
-            update.setString(1, claim.node());
-            update.executeUpdate();
+        try (var connection = database.getConnection()) {
+            beat(connection);
         } catch (SQLException unreachable) {
             LOG.warn("cannot tell that this node is a member: {}", unreachable.getMessage());
         }
@@ -50,18 +51,53 @@ public final class JournalMembers {
         if (claim.isAlone()) {
             return true;
         }
+        try (var connection = database.getConnection()) {
+            return areOthersSilent(connection);
+        } catch (SQLException unreachable) {
+            LOG.warn("cannot tell whether there is a cluster: {}", unreachable.getMessage());
+            return false;
+        }
+    }
+
+    /** The same, and this node is a member if so: of several that ask at once, one may form. */
+    public boolean claimForming() {
+        if (claim.isAlone()) {
+            return true;
+        }
+        try (var connection = database.getConnection();
+                var lock = connection.createStatement()) {
+            connection.setAutoCommit(false);
+            lock.execute("LOCK TABLE authority_seat IN EXCLUSIVE MODE");
+            boolean may = areOthersSilent(connection) && System.nanoTime() - doubtedUntil >= 0;
+            if (may) {
+                beat(connection);
+            }
+            connection.commit();
+            return may;
+        } catch (SQLException unreachable) {
+            doubtedUntil = System.nanoTime() + BEAT.multipliedBy(3).toNanos();
+            LOG.warn("cannot claim to form a cluster: {}", unreachable.getMessage());
+            return false;
+        }
+    }
+
+    private void beat(Connection connection) throws SQLException {
+        var sql = "UPDATE authority_seat SET last_member = CURRENT_TIMESTAMP WHERE node = ?";
+        try (var update = connection.prepareStatement(sql)) {
+            update.setString(1, claim.node());
+            update.executeUpdate();
+        }
+    }
+
+    private boolean areOthersSilent(Connection connection) throws SQLException {
         var sql =
                 "SELECT count(*) FROM authority_seat WHERE node <> ? AND last_member >"
                         + " CURRENT_TIMESTAMP - INTERVAL '%d' SECOND".formatted(SILENT_SECONDS);
-        try (var connection = database.getConnection();
-                var query = connection.prepareStatement(sql)) {
+        try (var query = connection.prepareStatement(sql)) {
             query.setString(1, claim.node());
             try (var rows = query.executeQuery()) {
                 return rows.next() && rows.getLong(1) == 0;
             }
-        } catch (SQLException unreachable) {
-            LOG.warn("cannot tell whether there is a cluster: {}", unreachable.getMessage());
-            return false;
         }
     }
 }

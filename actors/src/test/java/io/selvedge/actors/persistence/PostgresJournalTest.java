@@ -11,6 +11,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Set;
+import java.util.concurrent.Executors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -45,6 +47,24 @@ class PostgresJournalTest extends JournalContract {
             assertThat(decideFirst(frozen, "frozen")).isEqualTo(1);
             assertThat(decideFirst(next, "next")).as("once the other has lost it").isEqualTo(1);
             assertThatThrownBy(frozen::commit).isInstanceOf(SQLException.class);
+        }
+    }
+
+    @Test
+    void ofTwoThatClaimAtOnceOneFormsACluster() throws Exception {
+        var settings = TestJournals.server(POSTGRES.newDatabase(), folder);
+        var all = Set.of("c1", "c2", "c3");
+        try (var one = Journal.open(settings, TestJournals.of("c1", all));
+                var two = Journal.open(settings, TestJournals.of("c2", all));
+                var connection = one.reads().getConnection();
+                var forget = connection.createStatement();
+                var threads = Executors.newFixedThreadPool(2)) {
+            for (int i = 0; i < 50; i++) {
+                var first = threads.submit(one.membership()::claimForming);
+                var second = threads.submit(two.membership()::claimForming);
+                assertThat(first.get()).isNotEqualTo(second.get());
+                forget.execute("UPDATE authority_seat SET last_member = NULL");
+            }
         }
     }
 
