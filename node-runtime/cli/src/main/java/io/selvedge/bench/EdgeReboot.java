@@ -58,16 +58,25 @@ record EdgeReboot(Path manifests, int busy) implements Benchmark {
     private List<Figure> boot(Checkout build) {
         try (var _ = new BusyLoops(busy);
                 var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            long start = System.nanoTime();
+            var start = CompletableFuture.supplyAsync(EdgeReboot::firstProcess, threads);
             var asking =
                     Stream.of("cloud1", "edge4")
                             .map(from ->
                                     CompletableFuture.supplyAsync(
-                                            () -> answered(from, start), threads))
+                                            () -> answered(from, start.join()), threads))
                             .toList();
             build.selvedge("lab", "--lab", NAME, "start", EDGE);
             return asking.stream().map(CompletableFuture::join).toList();
         }
+    }
+
+    /** When the node is started: the lab's own command takes half as long again. */
+    private static long firstProcess() {
+        var pids = List.of("ip", "netns", "pids", NETNS + EDGE);
+        if (!Await.until(SETTLING, () -> !Exec.must(pids, "").isBlank())) {
+            throw new LabException(EDGE + " does not start");
+        }
+        return System.nanoTime();
     }
 
     private static Figure answered(String from, long start) {
