@@ -47,6 +47,7 @@
     <akka-projection.version>1.4.0</akka-projection.version>
     <!-- The newest whose change date has passed, like Akka's. -->
     <akka-http.version>10.5.3</akka-http.version>
+    <akka-management.version>1.4.0</akka-management.version>
     <slick.version>3.4.1</slick.version>
     <hikaricp.version>4.0.3</hikaricp.version>
     <h2.version>2.4.240</h2.version>
@@ -225,6 +226,26 @@
         <groupId>com.typesafe.akka</groupId>
         <artifactId>akka-http_2.13</artifactId>
         <version>${akka-http.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.typesafe.akka</groupId>
+        <artifactId>akka-http-core_2.13</artifactId>
+        <version>${akka-http.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.typesafe.akka</groupId>
+        <artifactId>akka-http-spray-json_2.13</artifactId>
+        <version>${akka-http.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.lightbend.akka.management</groupId>
+        <artifactId>akka-management-cluster-bootstrap_2.13</artifactId>
+        <version>${akka-management.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.lightbend.akka.discovery</groupId>
+        <artifactId>akka-discovery-kubernetes-api_2.13</artifactId>
+        <version>${akka-management.version}</version>
       </dependency>
       <dependency>
         <groupId>com.typesafe.slick</groupId>
@@ -463,6 +484,7 @@
                   <includes>
                     <include>com.typesafe.akka:akka-http_2.13:[10.5.3]</include>
                     <include>com.typesafe.akka:akka-http-core_2.13:[10.5.3]</include>
+                    <include>com.typesafe.akka:akka-http-spray-json_2.13:[10.5.3]</include>
                     <include>com.typesafe.akka:akka-parsing_2.13:[10.5.3]</include>
                   </includes>
                   <message>Akka from 2.8.6 on is not open source yet.</message>

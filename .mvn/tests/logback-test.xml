@@ -13,6 +13,9 @@
   <logger name="io.selvedge.node.machine.Reconciler" level="OFF"/>
   <logger name="io.selvedge.socket" level="OFF"/>
   <logger name="io.fabric8" level="OFF"/>
+  <logger name="io.selvedge.api.AuthorityApi" level="OFF"/>
+  <logger name="akka.io.TcpListener" level="OFF"/>
+  <logger name="akka.management.cluster.bootstrap.internal" level="OFF"/>
   <logger name="akka.projection" level="OFF"/>
   <logger name="akka.persistence.jdbc" level="OFF"/>
 </configuration>

@@ -24,6 +24,8 @@
     <dependency><groupId>io.selvedge</groupId><artifactId>edge</artifactId></dependency>
     <dependency><groupId>io.selvedge</groupId><artifactId>actors</artifactId></dependency>
     <dependency><groupId>com.typesafe.akka</groupId><artifactId>akka-http_2.13</artifactId></dependency>
+    <dependency><groupId>com.lightbend.akka.management</groupId><artifactId>akka-management-cluster-bootstrap_2.13</artifactId></dependency>
+    <dependency><groupId>com.lightbend.akka.discovery</groupId><artifactId>akka-discovery-kubernetes-api_2.13</artifactId></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
     <dependency><groupId>com.fasterxml.jackson.datatype</groupId><artifactId>jackson-datatype-jsr310</artifactId></dependency>
     <dependency><groupId>org.snakeyaml</groupId><artifactId>snakeyaml-engine</artifactId></dependency>

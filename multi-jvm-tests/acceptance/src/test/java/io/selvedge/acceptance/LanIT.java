@@ -3,13 +3,17 @@
 package io.selvedge.acceptance;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Cut;
+import io.selvedge.lab.LabSession;
 import io.selvedge.lab.LabTopology;
 import io.selvedge.lab.Pinger;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,14 +29,16 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A plant's fortunes. It gets a machine more, which is stolen. Then it loses its uplink and its
- * power, and comes back with other addresses: two edges that know their Community from earlier find
- * each other with nothing but their LAN. Needs root.
+ * A plant's fortunes. It gets a machine more, which is stolen. Its certificates run out, and their
+ * CA is replaced. Then it loses its uplink and its power, and comes back with other addresses: two
+ * edges that know their Community from earlier find each other with nothing but their LAN. Needs
+ * root.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class LanIT {
     private static final Duration SOON = Duration.ofSeconds(10);
     private static final Duration PROMISED = Duration.ofSeconds(30);
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
 
     /** The address of each edge of the plant before and after. */
     private static final Map<String, List<String>> MOVES =
@@ -55,6 +61,9 @@ class LanIT {
     static void down() {
         try (var ended = fabric) {
             assertThat(ended.clearTextPackets()).as("packets outside ESP, ever").isZero();
+            assertThat(ended.log("edge1"))
+                    .as("what its JVM says of its options")
+                    .doesNotContain("[error]");
         }
     }
 
@@ -105,8 +114,43 @@ class LanIT {
                 .toList();
     }
 
+    /** I2, with certificates that last for twenty seconds. */
     @Test
     @Order(2)
+    void certificatesAndTheirCaAreReplacedUnderPing() throws IOException, InterruptedException {
+        var lab = fabric.lab();
+        Files.writeString(
+                LabSession.authorityConfig(lab.name()),
+                "selvedge.node.authority.certificate-lifetime = 20s\n",
+                StandardOpenOption.APPEND);
+        lab.process("cloud1").kill();
+        lab.process("cloud1").start();
+        var renewed = lab.files().resolve("nodes/edge1/enrolment/node.crt");
+        await().atMost(PATIENCE).until(() -> Files.exists(renewed));
+        fabric.calm();
+        var pings = List.of(fabric.ping("edge1", "edge2"), fabric.ping("edge3", "cloud1"));
+        lab.cut(Cut.of("plant-a", null));
+        await().atMost(PATIENCE)
+                .until(() -> fabric.ask("edge1", "status").contains("certificate ran out"));
+        lab.healAll();
+        long healed = System.nanoTime();
+        await().atMost(PATIENCE)
+                .until(() -> !fabric.ask("edge1", "status").contains("certificate ran out"));
+        fabric.figure(
+                "a certificate that ran out is renewed %.1f s after the heal"
+                        .formatted(since(healed)));
+
+        assertThat(selvedge("authority", "rollover")).contains("believe no other");
+        fabric.ask("edge1", "restart-cluster");
+        var before = Files.readString(renewed);
+        await("connections that are new")
+                .atMost(PATIENCE)
+                .until(() -> !Files.readString(renewed).equals(before));
+        assertThat(Pinger.stop(pings)).allSatisfy(report -> assertThat(report.lost()).isZero());
+    }
+
+    @Test
+    @Order(3)
     void neighboursMeetAtNewAddressesByAnnouncementsAlone() throws IOException {
         fabric.lab().cut(Cut.of("plant-a", null));
         for (var edge : MOVES.keySet()) {

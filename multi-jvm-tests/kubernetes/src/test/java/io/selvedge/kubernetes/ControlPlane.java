@@ -68,6 +68,11 @@ public final class ControlPlane implements AutoCloseable {
         }
     }
 
+    /** Its port, keys and certificates. */
+    ClusterFolder folder() {
+        return cluster;
+    }
+
     /** The kubeconfig of one who may do everything. */
     public Path kubeconfig() {
         return cluster.kubeconfig(ClusterFolder.ADMIN);
@@ -250,7 +255,7 @@ public final class ControlPlane implements AutoCloseable {
         }
     }
 
-    private static int freePort() throws IOException {
+    static int freePort() throws IOException {
         try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             return socket.getLocalPort();
         }

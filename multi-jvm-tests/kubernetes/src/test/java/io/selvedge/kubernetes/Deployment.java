@@ -50,6 +50,22 @@ final class Deployment {
         }
     }
 
+    /** A pod of ours on a node, which no kubelet starts. */
+    static void pod(ControlPlane kubernetes, String account, String node) throws IOException {
+        kubernetes.apply(
+                """
+                apiVersion: v1
+                kind: Pod
+                metadata: { name: %1$s-%2$s, namespace: selvedge, labels: { app: %1$s } }
+                spec:
+                  serviceAccountName: %1$s
+                  nodeName: %2$s
+                  terminationGracePeriodSeconds: 0
+                  containers: [{ name: node, image: selvedge }]
+                """
+                        .formatted(account, node));
+    }
+
     /** As the cloud node that reads the intent, with its rights and no others. */
     static ApiAccess cloudNode(ControlPlane kubernetes) throws IOException {
         return new ApiAccess(kubernetes.kubeconfigOf("selvedge", "cloud"));

@@ -169,9 +169,7 @@ class KubernetesStatusIT {
                 kubectl("get", "events")
                         .matches(
                                 "(?s).*Warning +Refused +node/copied +Node copied: .*10.244.1.0/24 overlaps 10.244.1.0/24 of Node node1.*"));
-        await().untilAsserted(() ->
-                assertThat(Rights.used(KUBERNETES.get()))
-                        .isEqualTo(Rights.given(KUBERNETES.get(), "selvedge-cloud")));
+        await().untilAsserted(() -> Rights.requireExactly(KUBERNETES.get(), "selvedge-cloud"));
     }
 
     @Test

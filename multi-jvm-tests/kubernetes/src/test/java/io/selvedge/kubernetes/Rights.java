@@ -2,11 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.kubernetes;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.net.HttpURLConnection;
-import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
@@ -16,12 +17,25 @@ final class Rights {
 
     private Rights() {}
 
-    /** All that a ClusterRole allows, and the Role of that name for Events. */
-    static SortedSet<String> given(ControlPlane kubernetes, String role) throws IOException {
+    /** Fails on a right of this role that nothing used, and on a request that no role allows. */
+    static void requireExactly(ControlPlane kubernetes, String role) throws IOException {
+        var used = used(kubernetes);
+        assertThat(given(kubernetes, role)).isNotEmpty().isSubsetOf(used);
+        assertThat(used).isSubsetOf(given(kubernetes, ""));
+    }
+
+    /** All that those of our roles allow whose names begin so. */
+    private static SortedSet<String> given(ControlPlane kubernetes, String role)
+            throws IOException {
         var rights = new TreeSet<String>();
-        for (var kind : List.of("clusterrole", "role")) {
-            var rules = JSON.readTree(kubernetes.kubectl("get", kind, role, "-o", "json"));
-            for (var rule : rules.path("rules")) {
+        var shipped =
+                kubernetes.kubectl(
+                        "get", "-f", Deployment.DEPLOY.resolve("rbac").toString(), "-o", "json");
+        for (var object : JSON.readTree(shipped).path("items")) {
+            if (!object.at("/metadata/name").asText().startsWith(role)) {
+                continue;
+            }
+            for (var rule : object.path("rules")) {
                 for (var group : rule.path("apiGroups")) {
                     for (var resource : rule.path("resources")) {
                         rule.path("verbs")
@@ -35,7 +49,7 @@ final class Rights {
     }
 
     /** All that was asked by what ships, granted or not, by the API server's audit log. */
-    static SortedSet<String> used(ControlPlane kubernetes) throws IOException {
+    private static SortedSet<String> used(ControlPlane kubernetes) throws IOException {
         var rights = new TreeSet<String>();
         for (var line : kubernetes.audited()) {
             var request = JSON.readTree(line);

@@ -32,6 +32,7 @@ final class NodeConfig {
                 """
                   intent { %s, registrations = "%s", state = "%s" }
                   authority.journal = "h2:%s"
+                  authority.tokens.accepted = %s
                 """
                         .formatted(
                                 intent == Intent.KUBERNETES
@@ -39,7 +40,8 @@ final class NodeConfig {
                                         : "folder = \"%s\"".formatted(paths.intent()),
                                 paths.registrations(node),
                                 paths.authority(node),
-                                paths.authority(node).resolve("journal"));
+                                paths.authority(node).resolve("journal"),
+                                intent == Intent.KUBERNETES);
         return """
         # Written by the lab for one node; changed by nobody.
         selvedge.node {

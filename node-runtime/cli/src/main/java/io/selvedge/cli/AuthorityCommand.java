@@ -28,7 +28,7 @@ import picocli.CommandLine.Spec;
             "  selvedge authority export --config /etc/selvedge/node.conf backup.gz",
             "  selvedge authority import --config /etc/selvedge/node.conf backup.gz"
         },
-        subcommands = {RebuildCommand.class, RetireCommand.class})
+        subcommands = {RebuildCommand.class, RetireCommand.class, RolloverCommand.class})
 final class AuthorityCommand extends CommandGroup {
     @Spec private CommandSpec spec = CommandSpec.create();
 

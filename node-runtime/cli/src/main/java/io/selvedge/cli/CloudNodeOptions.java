@@ -28,14 +28,7 @@ final class CloudNodeOptions {
 
     NodeEnrolment enrolment() {
         var folders = manifests.place().folders();
-        var authority = new AuthorityFolder(folders.state());
-        if (!authority.registrations().equals(folders.registrations())) {
-            throw new CommandException(
-                    ExitCode.USAGE,
-                    "selvedge.node.intent.registrations is %s, and nodes are registered in %s: set it to that"
-                            .formatted(folders.registrations(), authority.registrations()));
-        }
-        return new NodeEnrolment(authority, folders.intent(), running());
+        return new NodeEnrolment(AuthorityFolder.of(folders), folders.intent(), running());
     }
 
     /** New machines of a lab reach only who listens in its cloud node's network. */

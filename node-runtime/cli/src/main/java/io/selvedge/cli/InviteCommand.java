@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.authority.AuthoritySettings;
 import io.selvedge.command.CommandException;
 import io.selvedge.command.ExitCode;
 import io.selvedge.command.Shown;
@@ -10,6 +11,8 @@ import io.selvedge.enrolment.Invited;
 import io.selvedge.enrolment.Inviting;
 import io.selvedge.enrolment.JoinListener;
 import io.selvedge.enrolment.NodeEnrolment;
+import io.selvedge.enrolment.TokenAdmission;
+import io.selvedge.enrolment.TokenSettings;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.IpAddress;
@@ -43,7 +46,9 @@ import picocli.CommandLine.Spec;
         footer = {
             "On the cloud node that reads the manifests:",
             "  selvedge invite edge9",
-            "  selvedge invite edge9 edge10 --valid 2d --address cloud.example.org"
+            "  selvedge invite edge9 edge10 --valid 2d --address cloud.example.org",
+            "For all edges of a Kubernetes cluster, each by a token of its own:",
+            "  selvedge invite --tokens"
         })
 final class InviteCommand implements Callable<Integer> {
     private static final Duration LOOK = Duration.ofMillis(250);
@@ -70,9 +75,15 @@ final class InviteCommand implements Callable<Integer> {
     @Option(
             names = "--port",
             paramLabel = "PORT",
-            defaultValue = "7949",
-            description = "TCP, on which they are answered (default: ${DEFAULT-VALUE}).")
+            description =
+                    "TCP, on which they are answered (default: authority.tokens.port of the settings, 7949).")
     private int port;
+
+    @Option(
+            names = "--tokens",
+            description =
+                    "Print what edges need to join by Kubernetes' tokens; it is no secret. Names are of revoked ones that may again.")
+    private boolean tokens;
 
     @Spec private CommandSpec spec = CommandSpec.create();
 
@@ -81,6 +92,17 @@ final class InviteCommand implements Callable<Integer> {
         node.requireItsNetwork();
         var settings = node.settings();
         var enrolment = node.enrolment();
+        int usual = NodeSettings.port(settings.all(), "authority.tokens.port");
+        if (port == 0) {
+            port = usual;
+        } else if (port != usual && settings.all().getBoolean("authority.tokens.accepted")) {
+            throw new CommandException(
+                    ExitCode.USAGE,
+                    "the node itself answers, on port %d: leave --port out".formatted(usual));
+        }
+        if (tokens) {
+            return showEntrance(settings, enrolment);
+        }
         if (names.isEmpty() && expected(enrolment).isEmpty()) {
             out().println("nobody is invited: name a node of the manifests");
             return ExitCode.DONE.code();
@@ -125,12 +147,39 @@ final class InviteCommand implements Callable<Integer> {
         return expected;
     }
 
+    private int showEntrance(NodeSettings settings, NodeEnrolment enrolment) throws IOException {
+
+        var accepted = TokenSettings.of(settings, AuthoritySettings.of(settings).folders());
+        if (accepted == null) {
+            throw new CommandException(
+                    ExitCode.USAGE,
+                    "this node accepts no tokens: set selvedge.node.authority.tokens.accepted = on, and restart it");
+        }
+        var inviting = inviting(settings, enrolment);
+        for (var name : names) {
+            inviting.readmit(name, Instant.now());
+            out().printf(
+                            "tokens of %s count that are issued from now on; on its machine, remove the folder with the revoked keys%n",
+                            name);
+        }
+        var entrance = inviting.entrance();
+        out().printf(
+                        "on each edge, with a token of the service account %s for the audience %s:%n%n  selvedge join %s --token-file FILE%n",
+                        accepted.serviceAccount(),
+                        TokenSettings.audience(entrance.fabric()),
+                        entrance.text());
+        return ExitCode.DONE.code();
+    }
+
+    private Inviting inviting(NodeSettings settings, NodeEnrolment enrolment) throws IOException {
+        return new Inviting(
+                enrolment,
+                reachable(settings.name(), enrolment),
+                Identity.load(settings.enrolment()).grant().ikeKey());
+    }
+
     private void invite(NodeSettings settings, NodeEnrolment enrolment) throws IOException {
-        var inviting =
-                new Inviting(
-                        enrolment,
-                        reachable(settings.name(), enrolment),
-                        Identity.load(settings.enrolment()).grant().ikeKey());
+        var inviting = inviting(settings, enrolment);
         var time = Span.parse(valid);
         for (var name : names) {
             var invitation = inviting.invite(name, time, Instant.now());
@@ -172,6 +221,7 @@ final class InviteCommand implements Callable<Integer> {
                 new InetSocketAddress(port),
                 TlsContexts.of(TlsStores.in(settings.enrolment())),
                 enrolment,
+                TokenAdmission.NONE,
                 InstantSource.system());
     }
 

@@ -5,7 +5,6 @@ package io.selvedge.api;
 import akka.actor.ActorSystem;
 import akka.http.javadsl.ConnectionContext;
 import akka.http.javadsl.Http;
-import akka.http.javadsl.HttpsConnectionContext;
 import akka.http.javadsl.ServerBinding;
 import akka.http.javadsl.model.ContentTypes;
 import akka.http.javadsl.model.HttpMethods;
@@ -24,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.slf4j.Logger;
@@ -42,11 +42,20 @@ public final class AuthorityApi implements Tenant {
     private static final Executor THREADS =
             task -> Thread.ofVirtual().name("authority-api").start(task);
 
+    private static final String MANAGEMENT = "/management/";
+
     private final AuditApi api;
+    private final Management management;
     private final IpAddress address;
     private final int port;
-    private final SSLContext tls;
+    private final Supplier<SSLContext> tls;
     private final Predicate<X509Certificate> mayAsk;
+
+    /** Akka Management, which shares the port, and who may ask there. */
+    @FunctionalInterface
+    public interface Management {
+        Function<HttpRequest, CompletionStage<HttpResponse>> routes(ActorSystem system);
+    }
 
     /**
      * @param tls with this node's certificate, trusting the fabric's CA alone
@@ -54,11 +63,13 @@ public final class AuthorityApi implements Tenant {
      */
     public AuthorityApi(
             AuditApi api,
+            Management management,
             IpAddress address,
             int port,
-            SSLContext tls,
+            Supplier<SSLContext> tls,
             Predicate<X509Certificate> mayAsk) {
         this.api = api;
+        this.management = management;
         this.address = address;
         this.port = port;
         this.tls = tls;
@@ -91,26 +102,18 @@ public final class AuthorityApi implements Tenant {
     CompletionStage<ServerBinding> bind(ActorSystem system) {
         return Http.get(system)
                 .newServerAt(address.toString(), port)
-                .enableHttps(mutual())
-                .bind(
-                        (Function<HttpRequest, CompletionStage<HttpResponse>>)
-                                request -> {
-                                    var _ = request.discardEntityBytes(system);
-                                    return CompletableFuture.supplyAsync(
-                                            () -> response(request), THREADS);
-                                })
+                .enableHttps(ConnectionContext.httpsServer(() -> TlsContexts.server(tls.get())))
+                .bind((HttpRequest request) -> answer(system, request))
                 .thenApply(binding -> binding.addToCoordinatedShutdown(LAST_WORDS, system));
     }
 
-    private HttpsConnectionContext mutual() {
-        return ConnectionContext.httpsServer(() -> {
-            var engine = tls.createSSLEngine();
-            engine.setUseClientMode(false);
-            var mutual = TlsContexts.newestAlone();
-            mutual.setNeedClientAuth(true);
-            engine.setSSLParameters(mutual);
-            return engine;
-        });
+    private CompletionStage<HttpResponse> answer(ActorSystem system, HttpRequest request)
+            throws Exception {
+        if (request.getUri().path().startsWith(MANAGEMENT) && isAllowed(request)) {
+            return management.routes(system).apply(request);
+        }
+        var _ = request.discardEntityBytes(system);
+        return CompletableFuture.supplyAsync(() -> response(request), THREADS);
     }
 
     private HttpResponse response(HttpRequest request) {

@@ -23,7 +23,7 @@ import java.util.concurrent.CompletableFuture;
  * An authority with a fabric of one node, which nobody obeys: it shows a build which classes cloud
  * nodes load.
  */
-final class AuthorityRehearsal {
+public final class AuthorityRehearsal {
     private static final String NAME = "train";
     private static final String MANIFESTS =
             """
@@ -43,7 +43,7 @@ final class AuthorityRehearsal {
 
     private AuthorityRehearsal() {}
 
-    static NodeAuthority open(Path folder, ClusterSettings place, Runnable granted)
+    public static NodeAuthority open(Path folder, ClusterSettings place, Runnable granted)
             throws IOException {
         var folders = fill(folder);
         var api =
@@ -59,7 +59,6 @@ final class AuthorityRehearsal {
                 new CloudAuthority.Parts(
                         NAME,
                         NAME,
-                        new TreeSet<>(List.of(NAME)),
                         folders.key(),
                         JournalSettings.parse("h2", "", folder),
                         api,

@@ -64,7 +64,9 @@ public record AuthoritySecrets(List<Path> files) {
                                 PosixFilePermissions.fromString("rwx------")));
                 AtomicFile.writeSecret(file, texts.get(i));
             } else if (!text(file).equals(texts.get(i).strip())) {
-                throw new IOException("%s holds another key: move it away".formatted(file));
+                throw new IOException(
+                        "%s holds another key: move it away, unless it is newer than the backup; then leave --with-key out"
+                                .formatted(file));
             }
         }
     }

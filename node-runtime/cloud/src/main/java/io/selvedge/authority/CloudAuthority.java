@@ -13,11 +13,14 @@ import io.selvedge.actors.shell.ShardedEntities;
 import io.selvedge.api.AuditApi;
 import io.selvedge.api.AuthorityApi;
 import io.selvedge.api.Present;
+import io.selvedge.bootstrap.Bootstrap;
+import io.selvedge.bootstrap.CloudPeers;
 import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.kube.status.KubernetesStatus;
+import io.selvedge.membership.CurrentTls;
 import io.selvedge.membership.Tenant;
-import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
+import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.HeldByFabric;
 import io.selvedge.node.NodeAuthority;
@@ -31,7 +34,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -53,6 +58,7 @@ public final class CloudAuthority implements NodeAuthority {
     private final Tenant tenant;
     private final AuditApi audit;
     private final @Nullable FolderFeed feed;
+    private final List<Thread> chores = new CopyOnWriteArrayList<>();
 
     private CloudAuthority(
             Journal journal,
@@ -81,7 +87,27 @@ public final class CloudAuthority implements NodeAuthority {
             Path key,
             JournalSettings journal,
             Api api,
-            @Nullable AuthorityFolders folders) {}
+            @Nullable AuthorityFolders folders,
+            CloudPeers peers) {
+        /** Of the one cloud node of a fabric. */
+        public Parts(
+                String cluster,
+                String node,
+                Path key,
+                JournalSettings journal,
+                Api api,
+                @Nullable AuthorityFolders folders) {
+            this(
+                    cluster,
+                    node,
+                    new TreeSet<>(List.of(node)),
+                    key,
+                    journal,
+                    api,
+                    folders,
+                    CloudPeers.of(List.of()));
+        }
+    }
 
     /**
      * Where this node answers about what was decided.
@@ -116,7 +142,7 @@ public final class CloudAuthority implements NodeAuthority {
         var cores = new EntityCores(parts.cluster(), signer);
         var claim = new JournalClaim(parts.cluster(), parts.node(), parts.cloudNodes());
         var api = parts.api();
-        var tls = TlsContexts.of(api.stores());
+        var tls = new CurrentTls(api.stores());
         try {
             var journal = Journal.open(parts.journal(), claim);
             var gathered = new GatheredRecords();
@@ -132,9 +158,7 @@ public final class CloudAuthority implements NodeAuthority {
             var tenant =
                     entities.sharding()
                             .and(new Auditing(journal))
-                            .and(
-                                    new AuthorityApi(
-                                            audit, api.address(), api.port(), tls, api.mayAsk()));
+                            .and(doors(parts, tls, audit, journal));
             var status = parts.folders() == null ? null : status(parts.folders(), api);
             if (status != null) {
                 tenant = tenant.and(new SingleDuty("kubernetes-status", status::writes));
@@ -159,6 +183,19 @@ public final class CloudAuthority implements NodeAuthority {
         } catch (JournalException refused) {
             throw new IOException(refused.getMessage(), refused);
         }
+    }
+
+    /** Where other cloud nodes ask this one: for what was decided, and for its cluster. */
+    private static Tenant doors(Parts parts, CurrentTls tls, AuditApi audit, Journal journal) {
+        var api = parts.api();
+        var bootstrap =
+                new Bootstrap(
+                        new Bootstrap.Door(api.address(), api.port(), tls),
+                        parts.peers(),
+                        journal.membership()::claimForming);
+        return new AuthorityApi(
+                        audit, bootstrap::routes, api.address(), api.port(), tls, api.mayAsk())
+                .and(bootstrap);
     }
 
     /** Who reads what a cluster wants writes there how it fares. */
@@ -201,8 +238,19 @@ public final class CloudAuthority implements NodeAuthority {
         return feed == null ? Optional.empty() : feed.absent(name);
     }
 
+    /** What counts of the manifests now; null before they were read, and where none are. */
+    public @Nullable Intent wanted() {
+        return feed == null ? null : feed.intent();
+    }
+
+    /** Runs something beside it, in a thread that is interrupted when this closes. */
+    public void runs(String name, Runnable chore) {
+        chores.add(Thread.ofVirtual().name(name).start(chore));
+    }
+
     @Override
     public void close() {
+        chores.forEach(Thread::interrupt);
         if (feed != null) {
             feed.close();
         }

@@ -79,7 +79,7 @@ final class FolderFeed implements AutoCloseable {
     /** Tells the status what was read last: once entities have had their word on it. */
     private Runnable show = () -> {};
 
-    private @Nullable Intent intent;
+    private volatile @Nullable Intent intent;
     private SortedSet<String> unfulfilled = new TreeSet<>();
     private Told said = Told.NOTHING;
     private Map<String, KeptObject> counting = Map.of();
@@ -175,6 +175,10 @@ final class FolderFeed implements AutoCloseable {
     /** Whether entities are being told what is wanted for the first time, and not for long yet. */
     boolean isBeginning() {
         return coming != null && fulfilled == null && running() < BEAT.toNanos();
+    }
+
+    @Nullable Intent intent() {
+        return intent;
     }
 
     /** Hears what the entities of this node publish. */

@@ -9,15 +9,16 @@ import io.selvedge.authority.RecordKeyFile;
 import io.selvedge.authority.RegisteredNode;
 import io.selvedge.authority.RegistrationsFolder;
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.disk.FolderLock;
 import io.selvedge.disk.SecretFolder;
 import io.selvedge.fabric.record.RecordSigner;
+import io.selvedge.fabric.record.Sha256;
 import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.file.BoundedFile;
 import io.selvedge.file.SecretFile;
 import io.selvedge.join.NodeFolder;
 import io.selvedge.manifests.HostResolver;
 import io.selvedge.manifests.StandingIntent;
+import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Limits;
 import io.selvedge.model.Payload.NodeGrant;
@@ -31,7 +32,6 @@ import io.selvedge.pki.RecordKeys;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
@@ -55,6 +55,19 @@ public record AuthorityFolder(Path folder) {
     private static final Integer ADDRESS = 7;
 
     private static final String NOT_MADE = "name the folder that 'enrol authority' made";
+
+    /**
+     * That of a node's settings; an {@link IllegalArgumentException} when it could enrol nobody.
+     */
+    public static AuthorityFolder of(AuthorityFolders folders) {
+        var authority = new AuthorityFolder(folders.state());
+        if (!authority.registrations().equals(folders.registrations())) {
+            throw new IllegalArgumentException(
+                    "selvedge.node.intent.registrations is %s, and nodes are registered in %s: set it to that"
+                            .formatted(folders.registrations(), authority.registrations()));
+        }
+        return authority;
+    }
 
     /** Makes the first authority of a fabric, and has the root name it. */
     public static AuthorityFolder make(
@@ -133,15 +146,9 @@ public record AuthorityFolder(Path folder) {
         return new InvitationsFolder(folder.resolve("invitations"));
     }
 
-    /** The right to change who is registered: one process at a time has it. */
-    FolderLock take() throws IOException {
-        var lock = FolderLock.tryTake(folder);
-        if (lock == null) {
-            throw new IOException(
-                    "others enrol nodes with %s just now: do the same again in a minute"
-                            .formatted(folder));
-        }
-        return lock;
+    /** The right to change who is registered; waits some seconds for who has it. */
+    AuthorityLock take() throws IOException {
+        return AuthorityLock.take(folder);
     }
 
     /** The name of the fabric that it publishes for. */
@@ -160,7 +167,10 @@ public record AuthorityFolder(Path folder) {
 
     CertificateAuthority issuer() throws IOException {
         try {
-            return CertificateAuthority.fromPem(secret(CA_KEY), text(CA_CERTIFICATE));
+            var next = new CaRollover(this).unsettled();
+            return next != null
+                    ? next
+                    : CertificateAuthority.fromPem(secret(CA_KEY), text(CA_CERTIFICATE));
         } catch (IllegalArgumentException damaged) {
             throw new IOException(
                     "%s: %s; bring %s and %s back from your copy"
@@ -176,19 +186,34 @@ public record AuthorityFolder(Path folder) {
     X509Certificate certificate(NodeGrant grant) throws IOException {
         var kept = certificateOf(grant.name()).orElse(null);
         if (kept != null
-                && isOf(kept, issuer().certificate())
+                && Certificates.isOf(kept, issuer().certificate())
                 && IkeKeys.ikeKey(kept.getPublicKey()).equals(grant.ikeKey())
                 && isFor(kept, grant.fabricAddress())) {
             return kept;
         }
-        var holder = new CertificateAuthority.Holder(fabric(), grant.name(), grant.fabricAddress());
-        var certificate = issuer().issue(holder, grant.ikeKey(), Instant.now(), new SecureRandom());
-        AtomicFile.write(certificateFile(grant.name()), Certificates.toPem(certificate));
+        var certificate =
+                issue(grant, new CertificateAuthority.Validity(Instant.now(), Certificates.NEVER));
+        keep(grant.name(), certificate);
         return certificate;
+    }
+
+    X509Certificate issue(NodeGrant grant, CertificateAuthority.Validity validity)
+            throws IOException {
+        var holder = new CertificateAuthority.Holder(fabric(), grant.name(), grant.fabricAddress());
+        return issuer().issue(holder, grant.ikeKey(), validity, new SecureRandom());
+    }
+
+    /** As the one that a node has. */
+    void keep(String node, X509Certificate certificate) throws IOException {
+        AtomicFile.write(certificateFile(node), Certificates.toPem(certificate));
     }
 
     /** Has a node that is on this machine go by this CA, and not by one that was lost. */
     public void certify(Path enrolment, NodeGrant grant) throws IOException {
+        if (new CaRollover(this).step() != CaRollover.Step.NONE) {
+            throw new IOException(
+                    "a rollover is under way, and gives this node its certificate: see 'selvedge authority rollover'");
+        }
         NodeFolder.certify(enrolment, certificate(grant), issuer().certificate());
     }
 
@@ -204,15 +229,6 @@ public record AuthorityFolder(Path folder) {
         return folder.resolve("certificates").resolve(node + ".crt");
     }
 
-    private static boolean isOf(X509Certificate certificate, X509Certificate issuer) {
-        try {
-            certificate.verify(issuer.getPublicKey());
-            return true;
-        } catch (GeneralSecurityException anothers) {
-            return false;
-        }
-    }
-
     private static boolean isFor(X509Certificate certificate, IpAddress address) {
         try {
             return certificate.getSubjectAlternativeNames().stream()
@@ -223,6 +239,10 @@ public record AuthorityFolder(Path folder) {
         } catch (CertificateParsingException damaged) {
             return false;
         }
+    }
+
+    Bytes caFingerprint() throws IOException {
+        return Sha256.of(Certificates.der(issuer().certificate()));
     }
 
     RecordKey root() throws IOException {

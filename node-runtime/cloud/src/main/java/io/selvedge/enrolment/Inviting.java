@@ -3,16 +3,16 @@
 package io.selvedge.enrolment;
 
 import io.selvedge.authority.RegistrationsFolder;
-import io.selvedge.fabric.record.Sha256;
+import io.selvedge.join.Entrance;
 import io.selvedge.join.Invitation;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
-import io.selvedge.pki.Certificates;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Set;
 
@@ -54,16 +54,29 @@ public record Inviting(NodeEnrolment enrolment, List<String> askAt, IkeKey serve
         var secret = Bytes.of(random);
         var until = Instant.ofEpochSecond(now.plus(valid).getEpochSecond());
         authority.invitations().put(Invited.of(node, secret, until));
-        return new Invitation(
-                node,
+        return entrance().inviting(node, until, secret);
+    }
+
+    /** Has the tokens of a node that was revoked count again: those issued from now on. */
+    public void readmit(String node, Instant now) throws IOException {
+        var authority = enrolment.authority();
+        enrolment.requireDeclared(enrolment.standing(), Set.of(node));
+        try (var _ = authority.take()) {
+            var revoked = new RegistrationsFolder(authority.registrations()).of(node).revoked();
+            new TokenLeave(now.truncatedTo(ChronoUnit.SECONDS), revoked).write(authority, node);
+        }
+    }
+
+    /** What all machines may know. */
+    public Entrance entrance() throws IOException {
+        var authority = enrolment.authority();
+        return new Entrance(
                 authority.fabric(),
                 askAt,
                 Invitation.fingerprint(server),
-                until,
                 authority.root(),
                 authority.signer().key(),
-                Sha256.of(Certificates.der(authority.issuer().certificate())),
-                secret);
+                authority.caFingerprint());
     }
 
     /** As it stands before a port. */

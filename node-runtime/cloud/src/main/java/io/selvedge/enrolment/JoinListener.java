@@ -12,6 +12,7 @@ import io.selvedge.join.JoinRefused;
 import io.selvedge.join.JoinRequest;
 import io.selvedge.membership.TlsContexts;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -22,8 +23,8 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers machines that were invited, over HTTPS on a port of its own, for as long as somebody is
- * expected. Says nothing of what it hears to any log: there are secrets in it.
+ * Answers machines that were invited, or have a token, over HTTPS on a port of its own. No log
+ * hears what they say, as there are secrets in it; why one was refused is kept.
  */
 public final class JoinListener implements AutoCloseable {
     private static final int OK = 200;
@@ -43,15 +44,23 @@ public final class JoinListener implements AutoCloseable {
     private final HttpsServer server;
     private final ExecutorService threads;
     private final Registrar registrar;
+    private final TokenAdmission tokens;
+    private final RefusalLog refusals;
     private final WrongGuesses guesses = new WrongGuesses();
     private final InstantSource clock;
 
     private JoinListener(
-            FolderLock right, HttpsServer server, Registrar registrar, InstantSource clock) {
+            FolderLock right,
+            HttpsServer server,
+            NodeEnrolment enrolment,
+            TokenAdmission tokens,
+            InstantSource clock) {
         this.right = right;
         this.server = server;
         this.threads = Executors.newVirtualThreadPerTaskExecutor();
-        this.registrar = registrar;
+        this.registrar = new Registrar(enrolment, clock);
+        this.tokens = tokens;
+        this.refusals = new RefusalLog(enrolment.authority());
         this.clock = clock;
     }
 
@@ -61,7 +70,11 @@ public final class JoinListener implements AutoCloseable {
      * @param tls with the certificate whose key invitations name
      */
     public static @Nullable JoinListener open(
-            InetSocketAddress address, SSLContext tls, NodeEnrolment enrolment, InstantSource clock)
+            InetSocketAddress address,
+            SSLContext tls,
+            NodeEnrolment enrolment,
+            TokenAdmission tokens,
+            InstantSource clock)
             throws IOException {
         // Read once by the JDK's server, when the first of a process is made.
         System.setProperty("jdk.httpserver.maxConnections", String.valueOf(CONNECTIONS_MAX));
@@ -79,7 +92,7 @@ public final class JoinListener implements AutoCloseable {
                             parameters.setSSLParameters(TlsContexts.newestAlone());
                         }
                     });
-            var listener = new JoinListener(right, server, new Registrar(enrolment, clock), clock);
+            var listener = new JoinListener(right, server, enrolment, tokens, clock);
             server.setExecutor(listener.threads);
             server.createContext("/", listener::answer);
             server.start();
@@ -87,7 +100,7 @@ public final class JoinListener implements AutoCloseable {
         } catch (IOException taken) {
             right.close();
             throw new IOException(
-                    "cannot listen on port %d (%s): name another with --port"
+                    "cannot listen on port %d (%s): name another"
                             .formatted(address.getPort(), taken.getMessage()),
                     taken);
         }
@@ -127,22 +140,35 @@ public final class JoinListener implements AutoCloseable {
                 throw new IllegalArgumentException("it is too long");
             }
             var request = JoinRequest.parse(new String(body, StandardCharsets.UTF_8));
+            return reply(exchange, request, from);
+        } catch (IllegalArgumentException wrong) {
+            guesses.add(from, clock.instant());
+            return new Reply(WRONG, "this is no request to join: " + wrong.getMessage());
+
+        } catch (IOException mayPass) {
+            return new Reply(UNAVAILABLE, String.valueOf(mayPass.getMessage()));
+        }
+    }
+
+    private Reply reply(HttpExchange exchange, JoinRequest request, InetAddress from)
+            throws IOException {
+        try {
+            registrar.requireCa(exchange.getRequestHeaders().getFirst(JoinClient.CA));
             return switch (exchange.getRequestURI().getPath()) {
                 case JoinClient.JOIN -> new Reply(OK, registrar.admit(request).text());
+                case JoinClient.BY_TOKEN ->
+                        new Reply(OK, registrar.admit(request, tokens.of(request)).text());
                 case JoinClient.JOINED -> {
                     registrar.close(request);
                     yield new Reply(OK, "");
                 }
                 default -> new Reply(NOT_FOUND, "nothing is here");
             };
-        } catch (IllegalArgumentException wrong) {
-            guesses.add(from, clock.instant());
-            return new Reply(WRONG, "this is no request to join: " + wrong.getMessage());
         } catch (JoinRefused refused) {
+            var reason = String.valueOf(refused.getMessage());
             guesses.add(from, clock.instant());
-            return new Reply(REFUSED, String.valueOf(refused.getMessage()));
-        } catch (IOException mayPass) {
-            return new Reply(UNAVAILABLE, String.valueOf(mayPass.getMessage()));
+            refusals.add(clock.instant(), from, request.node(), reason);
+            return new Reply(REFUSED, reason);
         }
     }
 }

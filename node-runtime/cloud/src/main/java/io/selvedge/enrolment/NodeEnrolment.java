@@ -5,7 +5,6 @@ package io.selvedge.enrolment;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.intent.Declared;
 import io.selvedge.actors.intent.IntentReading;
-import io.selvedge.authority.RegisteredNode;
 import io.selvedge.authority.RegistrationsFolder;
 import io.selvedge.disk.SecretFolder;
 import io.selvedge.fabric.record.SignedRecord;
@@ -17,6 +16,7 @@ import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.Payload.TrustBundle;
 import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordType;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -186,20 +186,32 @@ public record NodeEnrolment(AuthorityFolder authority, Path manifests, Decisions
      */
     public @Nullable RecordKey revoke(String node) throws IOException {
         var registrations = new RegistrationsFolder(authority.registrations());
-        RegisteredNode revoked;
+
         NodeKeys keys;
         try (var _ = authority.take()) {
+            TokenLeave.NONE.write(authority, node);
             authority.invitations().end(node);
-            revoked = registrations.of(node).withoutTrust();
+            var revoked = registrations.of(node).withoutTrust();
             keys = revoked.keys();
             if (keys == null) {
                 return null;
             }
             registrations.put(node, revoked);
         }
-        decisions.await(authority.with(manifests), records -> isOut(keys.recordKey(), records));
-        registrations.put(node, revoked.withoutKeys());
+        awaitRevoked(node, keys.recordKey());
         return keys.recordKey();
+    }
+
+    /** Waits until the authority has said so, and makes room for other keys. */
+    void awaitRevoked(String node, RecordKey key) throws IOException {
+        decisions.await(authority.with(manifests), records -> isOut(key, records));
+        var registrations = new RegistrationsFolder(authority.registrations());
+        try (var _ = authority.take()) {
+            var now = registrations.of(node);
+            if (now.keys() != null && now.keys().recordKey().equals(key)) {
+                registrations.put(node, now.withoutKeys());
+            }
+        }
     }
 
     /** Also when nobody was ever told of the key. */
@@ -213,6 +225,7 @@ public record NodeEnrolment(AuthorityFolder authority, Path manifests, Decisions
 
     private static Map<RecordKey, NodeGrant> grants(List<SignedRecord> published) {
         return published.stream()
+                .filter(record -> record.slot().type().equals(RecordType.NODE_GRANT))
                 .map(NodeEnrolment::payload)
                 .filter(NodeGrant.class::isInstance)
                 .map(NodeGrant.class::cast)

@@ -13,9 +13,11 @@ import io.selvedge.join.JoinRequest;
 import io.selvedge.model.RecordKey;
 import io.selvedge.pki.CertificateRequest;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lets nodes in that were invited: each invitation one, by its keys. What it decided is on disk
@@ -23,6 +25,9 @@ import java.util.TreeMap;
  * no other gets any.
  */
 public final class Registrar {
+    /** For which a token counts as an invitation, so that what was interrupted can go on. */
+    private static final Duration TO_FINISH = Duration.ofHours(1);
+
     private final NodeEnrolment enrolment;
     private final InvitationsFolder invitations;
     private final InstantSource clock;
@@ -41,7 +46,54 @@ public final class Registrar {
     JoinAnswer admit(JoinRequest request) throws IOException {
         invited(request);
         enrolment.requireDeclared(enrolment.standing(), Set.of(request.node()));
+        return grant(request, keys(request));
+    }
+
+    /**
+     * The same for who has a token, which becomes its invitation. The keys that the node had before
+     * are revoked first.
+     */
+    JoinAnswer admit(JoinRequest request, BoundToken token) throws IOException {
         var keys = keys(request);
+        var former = spend(request, token);
+        if (former != null) {
+            enrolment.awaitRevoked(request.node(), former);
+        }
+        return grant(request, keys);
+    }
+
+    /** Gives the key whose revocation is due, if any. */
+    private @Nullable RecordKey spend(JoinRequest request, BoundToken token) throws IOException {
+        var authority = enrolment.authority();
+        var registrations = new RegistrationsFolder(authority.registrations());
+        var node = token.node();
+        var key = request.recordKey();
+        var now = clock.instant();
+        try (var _ = authority.take()) {
+            var registered = registrations.of(node);
+            var former = registered.keys() == null ? key : registered.keys().recordKey();
+            var next = former.equals(key) ? registered : registered.withoutTrust();
+            var leave =
+                    TokenLeave.read(authority, node)
+                            .after(token, registered.revoked(), next.revoked());
+            if (registered.revoked().contains(key)) {
+                throw new JoinRefused(
+                        "the key %.8s of %s was revoked: remove the folder that it is in, and new ones are made"
+                                .formatted(key, node));
+            }
+            SpentTokens.read(authority, node).with(token, key, now).write(authority);
+            invitations.put(
+                    Invited.of(node, request.secret(), now.plus(TO_FINISH)).usedBy(key, now));
+            leave.write(authority, node);
+            if (former.equals(key)) {
+                return null;
+            }
+            registrations.put(node, next);
+            return former;
+        }
+    }
+
+    private JoinAnswer grant(JoinRequest request, NodeKeys keys) throws IOException {
         register(request, keys);
         var names = new TreeMap<RecordKey, String>();
         names.put(keys.recordKey(), request.node());
@@ -53,11 +105,21 @@ public final class Registrar {
                 Enrolment.recordsFor(request.node(), enrolled.published()));
     }
 
+    /** Refuses who expects another; null from versions that do not say. */
+    void requireCa(@Nullable String expected) throws IOException {
+        if (expected != null && !expected.equals(enrolment.authority().caFingerprint().hex())) {
+            throw new JoinRefused(
+                    "the fabric has another CA by now: do 'selvedge invite' again, as before, and take what it prints");
+        }
+    }
+
     /** Takes a node's word that it has its answer: the invitation has done what it was for. */
-    synchronized void close(JoinRequest request) throws IOException {
-        var invited = invited(request);
-        if (request.recordKey().equals(invited.usedBy())) {
-            invitations.put(invited.joined());
+    void close(JoinRequest request) throws IOException {
+        try (var _ = enrolment.authority().take()) {
+            var invited = invited(request);
+            if (request.recordKey().equals(invited.usedBy())) {
+                invitations.put(invited.joined());
+            }
         }
     }
 
@@ -105,7 +167,7 @@ public final class Registrar {
     }
 
     /** Of two that come at once with one invitation, the first is the node. */
-    private synchronized void register(JoinRequest request, NodeKeys keys) throws IOException {
+    private void register(JoinRequest request, NodeKeys keys) throws IOException {
         var authority = enrolment.authority();
         var registrations = new RegistrationsFolder(authority.registrations());
         var node = request.node();

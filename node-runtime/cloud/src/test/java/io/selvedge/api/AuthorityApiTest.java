@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import akka.actor.ActorSystem;
+import akka.http.javadsl.server.Directives;
 import akka.testkit.javadsl.TestKit;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.membership.TlsContexts;
@@ -79,6 +80,13 @@ class AuthorityApiTest {
         assertThat(answer.statusCode()).isEqualTo(200);
         assertThat(answer.headers().firstValue("content-type")).contains("application/json");
         assertThat(answer.body()).contains("\"low\":\"edge1\"");
+    }
+
+    @Test
+    void managementIsForCloudNodesAlone() throws Exception {
+        var uri = serve(tls(ca, "cloud1", SERVER)).resolve("/management/alive");
+        assertThat(ask(uri, tls(ca, "cloud2", CLIENT)).body()).isEqualTo("managed");
+        assertThat(ask(uri, tls(ca, "edge1", CLIENT)).statusCode()).isEqualTo(403);
     }
 
     @Test
@@ -155,7 +163,13 @@ class AuthorityApiTest {
                         Story::present,
                         Story::inquired);
         var binding =
-                new AuthorityApi(api, SERVER, 0, tls, AuthorityApiTest::isCloudNode)
+                new AuthorityApi(
+                                api,
+                                system -> Directives.complete("managed").handler(system),
+                                SERVER,
+                                0,
+                                () -> tls,
+                                AuthorityApiTest::isCloudNode)
                         .bind(system)
                         .toCompletableFuture()
                         .join();

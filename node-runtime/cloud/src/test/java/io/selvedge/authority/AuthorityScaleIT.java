@@ -6,15 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.membership.TlsStores;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Slot;
 import io.selvedge.pki.CertificateAuthority;
-import io.selvedge.pki.IkeKeys;
-import io.selvedge.pki.TlsIdentity;
 import io.selvedge.postgres.PostgresServer;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -37,7 +34,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Three cloud nodes with a PostgreSQL, each a process, fed from folders on one that does not host
- * the Cluster: as many edges as {@code -Dauthority.edges} says, a hundred to a Community.
+ * the Cluster: as many edges as {@code -Dauthority.edges} says, a hundred to a Community. Their API
+ * server takes connections, and never says a word (K5).
  */
 class AuthorityScaleIT {
     private static final int EDGES = Integer.getInteger("authority.edges", 100);
@@ -58,8 +56,8 @@ class AuthorityScaleIT {
     void allIsPublishedWhoeverFeedsAndWhoeverDies() throws Exception {
         var manifests = ManyManifests.create(folder.resolve("fed"), EDGES);
         manifests.register();
-        try {
-            start();
+        try (var silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            start(silent.getLocalPort());
             var feeder = feedFromOneThatDoesNotHostTheCluster();
 
             manifests.want("a");
@@ -71,7 +69,8 @@ class AuthorityScaleIT {
             feeder.kill();
             manifests.move(EDGES / 3, "a", "b");
             feeder.restart(fed(), published.values());
-            measure("one changed while the feeding node started", () -> granted("b") == 2);
+            measure("the feeding node started, until it is Up", () -> feeder.up() == PLACES.size());
+            measure("one changed meanwhile, from then", () -> granted("b") == 2);
 
             awaitAllUp();
             manifests.want("c");
@@ -119,7 +118,7 @@ class AuthorityScaleIT {
         return folder.resolve("fed").toString();
     }
 
-    private void start() throws IOException {
+    private void start(int kubernetes) throws IOException {
         var database = POSTGRES.newDatabase();
         var password = secret(folder.resolve("password"), database.password() + "\n");
         var issuer = CertificateAuthority.create("test", Instant.now(), random);
@@ -128,15 +127,13 @@ class AuthorityScaleIT {
         int port = freePort();
         for (var place : PLACES) {
             var home = Files.createDirectory(folder.resolve(place));
-            var keys = IkeKeys.generate(random);
-            var holder = new CertificateAuthority.Holder("test", place, IpAddress.parse(place));
-            var certificate = issuer.issue(holder, keys.ikeKey(), Instant.now(), random);
-            TlsStores.write(
-                    home,
-                    new TlsIdentity(keys.privateKey(), certificate, issuer.certificate()),
-                    random);
+            Keys.stores(issuer, IpAddress.parse(place), home);
             secret(home.resolve(AuthorityFolders.KEY_FILE), Files.readString(key));
+            Files.writeString(home.resolve("ca.crt"), issuer.certificatePem());
+            Files.writeString(home.resolve("token"), "unheard");
             var settings = new Properties();
+            settings.setProperty("pod-selector", "app=cloud");
+            settings.setProperty("kubernetes-port", Integer.toString(kubernetes));
             settings.setProperty("address", place);
             settings.setProperty("all", String.join(" ", PLACES));
             settings.setProperty("port", Integer.toString(port));

@@ -24,8 +24,6 @@ import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
 import io.selvedge.node.HeldByFabric;
 import io.selvedge.pki.CertificateAuthority;
-import io.selvedge.pki.IkeKeys;
-import io.selvedge.pki.TlsIdentity;
 import io.selvedge.report.Receipt;
 import io.selvedge.wire.ReportMessage;
 import java.io.IOException;
@@ -298,7 +296,6 @@ class CloudAuthorityTest {
         return new CloudAuthority.Parts(
                 "beijing",
                 "cloud1",
-                new TreeSet<>(List.of("cloud1")),
                 folders.key(),
                 journal(),
                 new CloudAuthority.Api(
@@ -323,13 +320,6 @@ class CloudAuthorityTest {
     }
 
     private TlsStores stores(IpAddress address) throws IOException {
-        var now = Instant.now();
-        var keys = IkeKeys.generate(random);
-        var holder = new CertificateAuthority.Holder("test", "node", address);
-        var certificate = issuer.issue(holder, keys.ikeKey(), now, random);
-        return TlsStores.write(
-                Files.createTempDirectory(temp, "stores"),
-                new TlsIdentity(keys.privateKey(), certificate, issuer.certificate()),
-                random);
+        return Keys.stores(issuer, address, Files.createTempDirectory(temp, "stores"));
     }
 }

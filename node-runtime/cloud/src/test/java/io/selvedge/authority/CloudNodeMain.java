@@ -7,6 +7,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.api.Story;
+import io.selvedge.bootstrap.CloudPeers;
 import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.membership.ClusterPlane;
 import io.selvedge.membership.ClusterSettings;
@@ -34,6 +35,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,6 +80,7 @@ final class CloudNodeMain {
 
     private void start() throws IOException {
         var address = IpAddress.parse(setting("address"));
+        var all = Stream.of(setting("all").split(" ")).map(IpAddress::parse).toList();
         var stores = TlsStores.in(home);
         var authority =
                 CloudAuthority.open(
@@ -96,7 +99,8 @@ final class CloudNodeMain {
                                         Map::of,
                                         Story::inquired,
                                         (_, _) -> {}),
-                                folders()),
+                                folders(),
+                                new CloudPeers(Map::of, all, home, setting("pod-selector"))),
                         _ -> CompletableFuture.completedFuture(List.copyOf(held)),
                         this::publish);
         var plane =
@@ -110,7 +114,7 @@ final class CloudNodeMain {
                         ClusterTimings.defaults(),
                         () -> true,
                         authority.tenant().and(new Watch()));
-        plane.update(List.of(setting("all").split(" ")).stream().map(IpAddress::parse).toList());
+        plane.update(all);
         var _ =
                 Executors.newSingleThreadScheduledExecutor(
                                 Thread.ofPlatform().daemon().name("state").factory())

@@ -79,7 +79,7 @@ final class CloudNodeProcess implements AutoCloseable {
             settings.store(writer, null);
         }
         var log = Files.createDirectories(LOGS).resolve(settings.getProperty("address") + ".log");
-        var started =
+        var builder =
                 new ProcessBuilder(
                                 List.of(
                                         Path.of(System.getProperty("java.home"), "bin", "java")
@@ -92,8 +92,11 @@ final class CloudNodeProcess implements AutoCloseable {
                                         System.getProperty("java.class.path"),
                                         CloudNodeMain.class.getName(),
                                         home.toString()))
-                        .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()))
-                        .start();
+                        .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()));
+        builder.environment().put("KUBERNETES_SERVICE_HOST", "127.0.0.1");
+        builder.environment()
+                .put("KUBERNETES_SERVICE_PORT", settings.getProperty("kubernetes-port"));
+        var started = builder.start();
         Thread.ofVirtual().name("words of " + home.getFileName()).start(() -> listen(started, log));
         return started;
     }

@@ -26,8 +26,6 @@ import io.selvedge.node.HeldByFabric;
 import io.selvedge.node.report.MemorySink;
 import io.selvedge.node.report.ReportSink;
 import io.selvedge.pki.CertificateAuthority;
-import io.selvedge.pki.IkeKeys;
-import io.selvedge.pki.TlsIdentity;
 import io.selvedge.postgres.Database;
 import io.selvedge.postgres.Postgres;
 import io.selvedge.report.Receipt;
@@ -230,7 +228,6 @@ class DatabaseAwayTest {
         return new CloudAuthority.Parts(
                 "beijing",
                 "cloud1",
-                new TreeSet<>(List.of("cloud1")),
                 key,
                 journal,
                 new CloudAuthority.Api(
@@ -271,12 +268,6 @@ class DatabaseAwayTest {
 
     private TlsStores stores() throws IOException {
         var issuer = CertificateAuthority.create("test", Instant.now(), random);
-        var keys = IkeKeys.generate(random);
-        var holder = new CertificateAuthority.Holder("test", "node", ADDRESS);
-        var certificate = issuer.issue(holder, keys.ikeKey(), Instant.now(), random);
-        return TlsStores.write(
-                Files.createTempDirectory(folder, "stores"),
-                new TlsIdentity(keys.privateKey(), certificate, issuer.certificate()),
-                random);
+        return Keys.stores(issuer, ADDRESS, Files.createTempDirectory(folder, "stores"));
     }
 }

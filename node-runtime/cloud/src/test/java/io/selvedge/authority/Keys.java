@@ -5,13 +5,18 @@ package io.selvedge.authority;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.fabric.record.Possession;
 import io.selvedge.fabric.record.RecordSigner;
+import io.selvedge.membership.TlsStores;
+import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordKey;
+import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.pki.RecordKeys;
+import io.selvedge.pki.TlsIdentity;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Instant;
 
 /** Fresh keys for tests. */
 final class Keys {
@@ -44,5 +49,22 @@ final class Keys {
                 folder.resolve(node + ".properties"),
                 "record-key=%s\nike-key=%s\n"
                         .formatted(signer().key().hex(), IkeKeys.generate(RANDOM).ikeKey()));
+    }
+
+    /** Those of a node with new keys, in a folder that is there. */
+    static TlsStores stores(CertificateAuthority issuer, IpAddress node, Path folder)
+            throws IOException {
+        var random = new SecureRandom();
+        var keys = IkeKeys.generate(random);
+        var certificate =
+                issuer.issue(
+                        new CertificateAuthority.Holder("test", "node", node),
+                        keys.ikeKey(),
+                        Instant.now(),
+                        random);
+        return TlsStores.write(
+                folder,
+                new TlsIdentity(keys.privateKey(), certificate, issuer.certificate()),
+                random);
     }
 }

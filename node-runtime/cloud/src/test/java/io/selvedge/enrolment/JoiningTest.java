@@ -331,6 +331,7 @@ class JoiningTest {
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 TlsContexts.of(TlsStores.in(temp.resolve(node))),
                 enrolment,
+                TokenAdmission.NONE,
                 now::get);
     }
 
@@ -421,7 +422,7 @@ class JoiningTest {
     }
 
     /** Both ends prove themselves, as in the cluster plane; gives what the client has proven. */
-    private static X509Certificate shake(Path client, Path server) throws Exception {
+    static X509Certificate shake(Path client, Path server) throws Exception {
         var factory = TlsContexts.of(TlsStores.in(server)).getServerSocketFactory();
         try (var door = (SSLServerSocket) factory.createServerSocket(0)) {
             door.setNeedClientAuth(true);

@@ -6,9 +6,11 @@ import io.selvedge.command.CommandException;
 import io.selvedge.command.DoneAndNext;
 import io.selvedge.command.ExitCode;
 import io.selvedge.disk.AtomicFile;
+import io.selvedge.join.Entrance;
 import io.selvedge.join.Invitation;
 import io.selvedge.join.JoinRefused;
 import io.selvedge.join.Joining;
+import io.selvedge.join.TokenJoining;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Role;
 import io.selvedge.node.settings.Identity;
@@ -21,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -39,7 +42,9 @@ import picocli.CommandLine.Spec;
             "With what 'selvedge invite' printed on the cloud node:",
             "  selvedge join selvedge-join-bm9kZT1lZGdlOQ",
             "Hidden from this machine's other users, read from the standard input:",
-            "  selvedge join -"
+            "  selvedge join -",
+            "In a pod of an edge, with what 'selvedge invite --tokens' printed:",
+            "  selvedge join selvedge-join-YXNrPTE5Mg --token-file /var/run/secrets/selvedge/token"
         })
 public final class JoinCommand implements Callable<Integer> {
     private static final int TOKEN_MAX = 16 * 1024;
@@ -57,33 +62,47 @@ public final class JoinCommand implements Callable<Integer> {
                     "New; what the node starts from is put there (default: ${DEFAULT-VALUE}).")
     private Path folder = Path.of("");
 
+    @Option(
+            names = "--token-file",
+            paramLabel = "FILE",
+            description =
+                    "Join as the Node that this token of Kubernetes' is bound to, unless that is done.")
+    private @Nullable Path tokenFile;
+
     @Spec private CommandSpec spec = CommandSpec.create();
 
     @Override
     public Integer call() throws IOException {
-        var invitation = Invitation.parse(token.equals("-") ? typed() : token);
+        var text = token.equals("-") ? typed() : token;
+        var entrance = Entrance.parse(text);
         try {
-            var joining = new Joining(invitation, folder);
-            var grant = Files.exists(folder) ? granted(joining) : joining.join();
-            var next = next(grant.name(), grant.roles().contains(Role.CLOUD));
-            joining.settle();
-            DoneAndNext.print(
-                    spec.commandLine().getOut(),
-                    "this machine is %s of %s: %s, %s; its keys are in %s"
-                            .formatted(
-                                    grant.name(),
-                                    invitation.fabric(),
-                                    grant.roles().stream()
-                                            .map(Role::toString)
-                                            .collect(Collectors.joining(" ")),
-                                    grant.fabricAddress(),
-                                    folder),
-                    next.toArray(String[]::new));
+            if (tokenFile == null) {
+                var joining = new Joining(Invitation.parse(text), folder);
+                setUp(entrance, Files.exists(folder) ? granted(joining) : joining.join());
+                joining.settle();
+            } else {
+                setUp(entrance, new TokenJoining(entrance, tokenFile, folder).join());
+            }
             return ExitCode.DONE.code();
         } catch (JoinRefused refused) {
             throw new CommandException(
                     ExitCode.REFUSED, String.valueOf(refused.getMessage()), refused);
         }
+    }
+
+    private void setUp(Entrance entrance, NodeGrant grant) throws IOException {
+        var next = next(grant.name(), grant.roles().contains(Role.CLOUD));
+        var roles = grant.roles().stream().map(Role::toString).collect(Collectors.joining(" "));
+        DoneAndNext.print(
+                spec.commandLine().getOut(),
+                "this machine is %s of %s: %s, %s; its keys are in %s"
+                        .formatted(
+                                grant.name(),
+                                entrance.fabric(),
+                                roles,
+                                grant.fabricAddress(),
+                                folder),
+                next.toArray(String[]::new));
     }
 
     /** What was granted to this machine, if it was interrupted before its settings were written. */

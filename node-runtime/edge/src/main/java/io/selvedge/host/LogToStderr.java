@@ -53,6 +53,9 @@ public final class LogToStderr extends ContextAwareBase implements Configurator 
         context.getLogger("org.flywaydb.core.internal.database").setLevel(Level.ERROR);
         // It calls each end of a watch an error; whoever asks Kubernetes tells of those that are.
         context.getLogger("io.fabric8").setLevel(Level.OFF);
+        // Twice a second for each cloud node that is away; our search tells when that changes.
+        context.getLogger("akka.management.cluster.bootstrap.internal").setLevel(Level.OFF);
+        context.getLogger("akka.discovery.kubernetes").setLevel(Level.OFF);
         return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
     }
 }

@@ -10,19 +10,11 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.List;
+import java.util.function.Function;
 
 /**
  * What a machine has to know to become one certain node of one certain fabric, in one text. Whoever
- * has that text first is the node.
- *
- * @param node its name
- * @param askAt addresses with ports, {@code host:port}, where that is answered
- * @param server SHA-256 over the public key that who answers there proves: each node has a
- *     certificate of the fabric's CA, so one of those would prove too little
- * @param until when it ends
- * @param root the key that says whom to trust
- * @param authority the key to which the node's keys are proven
- * @param ca SHA-256 over the certificate of the fabric's CA
+ * has that text first is the node. All but its name, end and secret is the {@link Entrance}.
  */
 public record Invitation(
         String node,
@@ -42,23 +34,28 @@ public record Invitation(
 
     /** Reads a {@link #token}; line breaks that a terminal or a mail put in do no harm. */
     public static Invitation parse(String token) {
+        if (read(token, fields -> fields.has("server") && !fields.has("node"))) {
+            throw new IllegalArgumentException(
+                    "this invites no certain node: name a token of Kubernetes' with --token-file");
+        }
+        return read(
+                token,
+                fields ->
+                        Entrance.of(fields)
+                                .inviting(
+                                        fields.text("node"),
+                                        fields.instant("until"),
+                                        fields.bytes("secret")));
+    }
+
+    static <T> T read(String token, Function<Fields, T> as) {
         var whole = token.replaceAll("\\s", "");
         try {
             if (!whole.startsWith(PREFIX)) {
                 throw new IllegalArgumentException("it does not begin with " + PREFIX);
             }
             byte[] text = Base64.getUrlDecoder().decode(whole.substring(PREFIX.length()));
-            var fields = Fields.parse(new String(text, StandardCharsets.UTF_8));
-            return new Invitation(
-                    fields.text("node"),
-                    fields.text("fabric"),
-                    List.of(fields.text("ask").split(",")),
-                    fields.bytes("server"),
-                    fields.instant("until"),
-                    fields.recordKey("root"),
-                    fields.recordKey("authority"),
-                    fields.bytes("ca"),
-                    fields.bytes("secret"));
+            return as.apply(Fields.parse(new String(text, StandardCharsets.UTF_8)));
         } catch (IllegalArgumentException wrong) {
             throw new IllegalArgumentException(
                     "this is no whole invitation (%s): copy all that 'selvedge invite' printed"
@@ -69,17 +66,12 @@ public record Invitation(
 
     /** The text that is handed over: letters, digits, {@code -} and {@code _}. */
     public String token() {
-        var fields =
-                Fields.none()
-                        .with("node", node)
-                        .with("fabric", fabric)
-                        .with("ask", String.join(",", askAt))
-                        .with("server", server)
-                        .with("until", until)
-                        .with("root", root.bytes())
-                        .with("authority", authority.bytes())
-                        .with("ca", ca)
-                        .with("secret", secret);
+        var entrance = new Entrance(fabric, askAt, server, root, authority, ca);
+        return written(
+                entrance.fields().with("node", node).with("until", until).with("secret", secret));
+    }
+
+    static String written(Fields fields) {
         return PREFIX
                 + Base64.getUrlEncoder()
                         .withoutPadding()

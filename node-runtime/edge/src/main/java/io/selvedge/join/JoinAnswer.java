@@ -13,7 +13,6 @@ import io.selvedge.node.store.RecordsFile;
 import io.selvedge.pki.Certificates;
 import io.selvedge.pki.IkeKeys;
 import java.io.IOException;
-import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
@@ -88,12 +87,8 @@ public record JoinAnswer(
     }
 
     private boolean isCertified(IkeKey ikeKey) {
-        try {
-            certificate.verify(authority.getPublicKey());
-            return IkeKeys.ikeKey(certificate.getPublicKey()).equals(ikeKey);
-        } catch (GeneralSecurityException notSigned) {
-            return false;
-        }
+        return Certificates.isOf(certificate, authority)
+                && IkeKeys.ikeKey(certificate.getPublicKey()).equals(ikeKey);
     }
 
     private static void require(boolean holds, String otherwise) throws IOException {

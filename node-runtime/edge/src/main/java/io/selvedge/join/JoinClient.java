@@ -22,6 +22,15 @@ public final class JoinClient implements AutoCloseable {
 
     public static final String JOINED = "/v1/joined";
 
+    /** As {@link #JOIN}, where the secret is a token of Kubernetes'. */
+    public static final String BY_TOKEN = "/v1/join-by-token";
+
+    /**
+     * The header that names the CA which a machine expects: so nothing is spent on an answer that
+     * it would refuse.
+     */
+    public static final String CA = "Selvedge-Ca";
+
     private static final Duration CONNECT = Duration.ofSeconds(10);
 
     /** More than the authority takes to grant a node. */
@@ -62,7 +71,7 @@ public final class JoinClient implements AutoCloseable {
             return body(answer);
         }
         throw new ConnectException(
-                "nobody who may let %s in answers (%s): see that 'selvedge invite' waits on the cloud node, and that this machine reaches its port; then do the same again"
+                "nobody who may let %s in answers (%s): see that 'selvedge invite' waits on the cloud node, or that it accepts tokens, and that this machine reaches its port; then do the same again"
                         .formatted(invitation.node(), String.join("; ", silent)));
     }
 
@@ -84,6 +93,7 @@ public final class JoinClient implements AutoCloseable {
         var question =
                 HttpRequest.newBuilder(URI.create("https://" + address + path))
                         .timeout(ANSWER)
+                        .header(CA, invitation.ca().hex())
                         .POST(BodyPublishers.ofString(request.text()))
                         .build();
         try {

@@ -33,7 +33,10 @@ public record Joining(Invitation invitation, Path folder, InstantSource clock) {
 
     /** Gives what the node was granted, once its folder is whole. */
     public NodeGrant join() throws IOException {
-        var node = begin();
+        return join(JoinClient.JOIN, begin(MARK, mark()));
+    }
+
+    NodeGrant join(String path, NodeFolder node) throws IOException {
         var request =
                 new JoinRequest(
                         invitation.node(),
@@ -42,7 +45,7 @@ public record Joining(Invitation invitation, Path folder, InstantSource clock) {
                         CertificateRequest.make(invitation.fabric(), invitation.node(), node.ike()),
                         node.possession(invitation.authority()));
         try (var client = new JoinClient(invitation)) {
-            var answer = JoinAnswer.parse(client.ask(JoinClient.JOIN, request));
+            var answer = JoinAnswer.parse(client.ask(path, request));
             answer.requireStarted(clock.instant());
             var grant = answer.proven(invitation, node.record().recordKey(), node.ike().ikeKey());
             node.fill(
@@ -68,13 +71,12 @@ public record Joining(Invitation invitation, Path folder, InstantSource clock) {
         return Sha256.of(invitation.secret()).hex();
     }
 
-    /** Keys are bound to one name and one secret: another invitation gets others. */
-    private NodeFolder begin() throws IOException {
+    /** Keys are made for what a file of the folder says: another invitation gets others. */
+    NodeFolder begin(String file, String mark) throws IOException {
         var files = SecretFolder.begin(folder);
-        var mark = mark();
-        if (!files.text(MARK, "").equals(mark)) {
+        if (!files.text(file, "").equals(mark)) {
             NodeFolder.forgetKeys(files);
-            files.put(MARK, mark);
+            files.put(file, mark);
         }
         return NodeFolder.begin(folder, new SecureRandom());
     }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.join;
 
+import io.selvedge.disk.AtomicFile;
 import io.selvedge.disk.SecretFolder;
 import io.selvedge.fabric.record.Possession;
 import io.selvedge.fabric.record.RecordSigner;
@@ -10,6 +11,7 @@ import io.selvedge.file.SecretFile;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordKey;
+import io.selvedge.node.renewal.OwnCertificate;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.store.RecordsFile;
 import io.selvedge.pki.IkeKeys;
@@ -57,6 +59,7 @@ public record NodeFolder(SecretFolder files, RecordKeys record, IkeKeys ike) {
             Path enrolment, X509Certificate certificate, X509Certificate authority)
             throws IOException {
         var ike = IkeKeys.fromPem(SecretFile.text(enrolment.resolve(IKE_KEY)));
+        AtomicFile.delete(enrolment.resolve(OwnCertificate.FILE));
         TlsStores.write(
                 enrolment,
                 new TlsIdentity(ike.privateKey(), certificate, authority),

@@ -14,25 +14,24 @@ import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.RecordKey;
 import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeInput;
+import io.selvedge.node.renewal.OwnCertificate;
+import io.selvedge.node.renewal.Renewal;
 import io.selvedge.node.report.ReportSink;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.StatusBoard;
-import io.selvedge.pki.IkeKeys;
 import io.selvedge.report.Receipt;
 import io.selvedge.wire.ReportMessage;
 import java.io.IOException;
-import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.locks.LockSupport;
@@ -62,8 +61,9 @@ final class ClusterStarter implements AutoCloseable {
     private final LastInLine turn;
     private final ChangeLog changes = new ChangeLog(System::nanoTime);
     private final Inquiry inquiry;
+    private final OwnCertificate certificate;
     private volatile @Nullable ClusterPlane plane;
-    private @Nullable View latest;
+    private volatile @Nullable View latest;
     private @Nullable Thread opening;
 
     /** Who lives in the plane; null until it may start. */
@@ -86,6 +86,27 @@ final class ClusterStarter implements AutoCloseable {
         this.board = board;
         this.turn = new LastInLine(busy, board::paths, PATIENCE);
         this.inquiry = new Inquiry(board, changes, this::askNode, pods, this::absent);
+        this.certificate =
+                new OwnCertificate(
+                        settings.enrolment(),
+                        key -> believed().trust().isUnlimited(key),
+                        board.faults());
+        certificate.watch();
+    }
+
+    /** Nothing asks before there was a first {@link #update}. */
+    private View believed() {
+        return Objects.requireNonNull(latest);
+    }
+
+    private String tell(IpAddress asker, String line) {
+        return line.startsWith(Renewal.START) ? certificate.take(line) : inquiry.tell(asker, line);
+    }
+
+    private CompletionStage<String> deliver(IpAddress node, String renewal) {
+        return node.equals(identity.grant().fabricAddress())
+                ? CompletableFuture.completedStage(certificate.take(renewal))
+                : askNode(node, renewal, PATIENCE);
     }
 
     /** The plane, or null before it has started. */
@@ -137,7 +158,7 @@ final class ClusterStarter implements AutoCloseable {
         turn.await();
         synchronized (this) {
             if (!closed) {
-                tenant = new Answers(inquiry::tell);
+                tenant = new Answers(this::tell);
                 start(tenant);
             }
         }
@@ -170,19 +191,12 @@ final class ClusterStarter implements AutoCloseable {
         }
     }
 
-    private synchronized NodeAuthority.Host host(ActorRef<NodeGuardian.Message> guardian) {
-        var names = new TreeSet<>(List.of(identity.grant().name()));
-        if (latest != null) {
-            latest.grants().values().stream()
-                    .map(grant -> grant.payload())
-                    .filter(grant -> grant.roles().contains(Role.CLOUD))
-                    .forEach(grant -> names.add(grant.name()));
-        }
+    private NodeAuthority.Host host(ActorRef<NodeGuardian.Message> guardian) {
         return new NodeAuthority.Host(
                 identity,
-                names,
-                this::obeys,
-                this::mayAsk,
+                this::believed,
+                board.faults(),
+                this::deliver,
                 this::seen,
                 inquiry::answer,
                 changes,
@@ -193,20 +207,6 @@ final class ClusterStarter implements AutoCloseable {
                 },
                 records ->
                         guardian.tell(new NodeGuardian.Happened(new NodeInput.Published(records))));
-    }
-
-    private synchronized boolean obeys(RecordKey authority) {
-        return latest != null && latest.isAuthority(authority) && !latest.isRevoked(authority);
-    }
-
-    /** Whom the records name a cloud node now: a certificate alone outlives a removal. */
-    private synchronized boolean mayAsk(X509Certificate holder) {
-        var key = IkeKeys.ikeKey(holder.getPublicKey());
-        return latest != null
-                && latest.grants().values().stream()
-                        .map(grant -> grant.payload())
-                        .anyMatch(grant ->
-                                grant.roles().contains(Role.CLOUD) && grant.ikeKey().equals(key));
     }
 
     private Map<String, Instant> seen() {
@@ -221,7 +221,7 @@ final class ClusterStarter implements AutoCloseable {
             opened.close();
         } else {
             authority = opened;
-            tenant = opened.tenant().and(new Answers(inquiry::tell));
+            tenant = opened.tenant().and(new Answers(this::tell));
             start(tenant);
         }
     }

@@ -3,24 +3,24 @@
 package io.selvedge.node;
 
 import io.selvedge.fabric.record.SignedRecord;
+import io.selvedge.fabric.trust.View;
 import io.selvedge.membership.ClusterSettings;
 import io.selvedge.membership.Tenant;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.IpAddress;
 import io.selvedge.node.report.ReportSink;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;
+import io.selvedge.node.status.Faults;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.ServiceLoader;
-import java.util.SortedSet;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +45,13 @@ public interface NodeAuthority extends AutoCloseable {
     @Override
     void close();
 
+    /** Takes a renewal to the node of a fabric address, which may be this one. */
+    @FunctionalInterface
+    interface Courier {
+        /** Gives its answer, or fails within seconds. */
+        CompletionStage<String> deliver(IpAddress node, String renewal);
+    }
+
     /** Hears what is wanted; must not wait. */
     @FunctionalInterface
     interface Wishes {
@@ -60,10 +67,7 @@ public interface NodeAuthority extends AutoCloseable {
     /**
      * What an authority needs of its node.
      *
-     * @param cloudNodes the names of all cloud nodes, this one's too
-     * @param obeys whether nodes obey an authority with this key, as far as is known here
-     * @param mayAsk whether the holder of a certificate of the fabric's CA may ask what was
-     *     decided; on many threads
+     * @param believed of the records that the node holds now; on many threads
      * @param seen when nodes last answered this one, by name; on many threads
      * @param inquiry answers a question and its parameters as the API does, or gives null when it
      *     is not about nodes; may wait for them
@@ -73,9 +77,9 @@ public interface NodeAuthority extends AutoCloseable {
      */
     record Host(
             Identity identity,
-            SortedSet<String> cloudNodes,
-            Predicate<RecordKey> obeys,
-            Predicate<X509Certificate> mayAsk,
+            Supplier<View> believed,
+            Faults faults,
+            Courier courier,
             Supplier<Map<String, Instant>> seen,
             Function<List<String>, @Nullable String> inquiry,
             Wishes wishes,

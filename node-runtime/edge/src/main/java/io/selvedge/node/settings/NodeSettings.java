@@ -141,7 +141,8 @@ public record NodeSettings(
         return value;
     }
 
-    private static int port(Config config, String path) {
+    /** The same, of a port. */
+    public static int port(Config config, String path) {
         int port = config.getInt(path);
         if (port < 1 || port > 65_535) {
             throw new IllegalArgumentException(

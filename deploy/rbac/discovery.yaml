@@ -1,0 +1,27 @@
+# SPDX-License-Identifier: Apache-2.0
+# Copyright the Selvedge authors
+
+# A cloud node that looks for its cluster asks which others run.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: selvedge-discovery
+  namespace: selvedge
+rules:
+- apiGroups: [""]
+  resources: [pods]
+  verbs: [list]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: selvedge-discovery
+  namespace: selvedge
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: selvedge-discovery
+subjects:
+- kind: ServiceAccount
+  name: cloud
+  namespace: selvedge

@@ -1,0 +1,35 @@
+# SPDX-License-Identifier: Apache-2.0
+# Copyright the Selvedge authors
+
+# Edges join by tokens of this account, which may do nothing in Kubernetes.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: agent
+  namespace: selvedge
+automountServiceAccountToken: false
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: selvedge-enrolment
+rules:
+- apiGroups: [authentication.k8s.io]
+  resources: [tokenreviews]
+  verbs: [create]
+- apiGroups: [""]
+  resources: [nodes]
+  verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: selvedge-enrolment
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: selvedge-enrolment
+subjects:
+- kind: ServiceAccount
+  name: cloud
+  namespace: selvedge

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.join;
+
+import io.selvedge.model.Bytes;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Instant;
+
+/** A machine that asks for a name of its own choosing, whatever its token says. */
+public final class Impostor {
+    private Impostor() {}
+
+    public static void ask(Entrance entrance, String node, String token, Path folder)
+            throws IOException {
+        var joining =
+                new Joining(
+                        entrance.inviting(
+                                node,
+                                Instant.MAX,
+                                Bytes.of(token.getBytes(StandardCharsets.UTF_8))),
+                        folder);
+        joining.join(JoinClient.BY_TOKEN, joining.begin("name", node));
+    }
+}

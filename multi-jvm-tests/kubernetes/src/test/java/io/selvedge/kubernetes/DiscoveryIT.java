@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kubernetes;
+
+import static org.awaitility.Awaitility.await;
+
+import io.selvedge.bootstrap.RunningPodsMain;
+import io.selvedge.disk.AtomicFile;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** K5: which cloud nodes run, by Akka's discovery on a real API server. */
+class DiscoveryIT {
+    private static final String SEEN = "[192.0.2.7]";
+
+    @RegisterExtension static final KubernetesServer KUBERNETES = new KubernetesServer();
+
+    @TempDir private Path account = Path.of("");
+
+    @AfterEach
+    void clear() throws IOException {
+        KUBERNETES.get().thaw();
+        KUBERNETES.get().kubectl("delete", "nodes,pods", "--all", "--namespace=selvedge");
+    }
+
+    @Test
+    void podsAreFoundAgainAfterSilenceAndWithNewCredentials() throws IOException {
+        var kubernetes = KUBERNETES.get();
+        Deployment.apply(kubernetes);
+        kubernetes.apply(
+                "{\"apiVersion\":\"v1\",\"kind\":\"Node\",\"metadata\":{\"name\":\"cloud7\"}}");
+        Deployment.pod(kubernetes, "cloud", "cloud7");
+        kubernetes.kubectl(
+                "patch",
+                "pod/cloud-cloud7",
+                "--namespace=selvedge",
+                "--subresource=status",
+                "-p",
+                "status: { phase: Running, podIP: 192.0.2.7 }");
+        project();
+        var asker = fork();
+        try {
+            until(asker, SEEN, "from the start");
+            Rights.requireExactly(kubernetes, "selvedge-discovery");
+            kubernetes.freeze();
+            until(asker, "[]", "silence is noticed");
+            kubernetes.thaw();
+            until(asker, SEEN, "after silence");
+            kubernetes.renew();
+            until(asker, "[]", "another CA is noticed");
+            project();
+            until(asker, SEEN, "with a new token and CA");
+        } finally {
+            asker.destroyForcibly();
+        }
+    }
+
+    private static void until(Process asker, String pods, String what) {
+        long began = System.nanoTime();
+        await(what)
+                .atMost(Duration.ofSeconds(45))
+                .until(
+                        () -> {
+                            asker.getOutputStream().write('\n');
+                            asker.getOutputStream().flush();
+                            return asker.inputReader(StandardCharsets.UTF_8).readLine();
+                        },
+                        pods::equals);
+        System.out.printf(
+                "FIGURE discovery, %s: %.1f s%n", what, (System.nanoTime() - began) / 1e9);
+    }
+
+    /** As a kubelet does. */
+    private void project() throws IOException {
+        var kubernetes = KUBERNETES.get();
+        AtomicFile.write(account.resolve("namespace"), "selvedge");
+        AtomicFile.write(
+                account.resolve("token"),
+                kubernetes.kubectl("create", "token", "cloud", "--namespace=selvedge").strip());
+        AtomicFile.write(
+                account.resolve("ca.crt"), Files.readString(kubernetes.folder().path("ca.crt")));
+    }
+
+    private Process fork() throws IOException {
+        var java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+        var builder =
+                new ProcessBuilder(
+                        java,
+                        "-XX:TieredStopAtLevel=1",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        RunningPodsMain.class.getName(),
+                        account.toString(),
+                        "app=cloud");
+        builder.environment().put("KUBERNETES_SERVICE_HOST", "127.0.0.1");
+        builder.environment()
+                .put("KUBERNETES_SERVICE_PORT", Integer.toString(KUBERNETES.get().folder().port()));
+        return builder.redirectError(Path.of("target", "discovery.log").toFile()).start();
+    }
+}

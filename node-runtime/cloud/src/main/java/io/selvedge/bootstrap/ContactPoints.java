@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.bootstrap;
+
+import akka.actor.ActorSystem;
+import akka.discovery.Discovery;
+import akka.discovery.Lookup;
+import akka.discovery.ServiceDiscovery;
+import akka.dispatch.Futures;
+import io.selvedge.membership.Host;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import scala.Option;
+import scala.concurrent.Future;
+import scala.concurrent.duration.FiniteDuration;
+import scala.jdk.javaapi.CollectionConverters;
+
+/**
+ * Whom a {@link ClusterSearch} asks, as a method of discovery; Akka makes it, by its name. Akka's
+ * own aggregate asks one method after the other, and so waits for an API server in each round.
+ */
+public final class ContactPoints extends ServiceDiscovery {
+    private volatile @Nullable ClusterSearch search;
+
+    static ContactPoints of(ActorSystem system) {
+        return (ContactPoints) Discovery.get(system).loadServiceDiscovery("selvedge");
+    }
+
+    void serve(ClusterSearch begun) {
+        search = begun;
+    }
+
+    ClusterSearch search() {
+        return Objects.requireNonNull(search, "served before Akka's bootstrap starts");
+    }
+
+    @Override
+    public Future<Resolved> lookup(Lookup lookup, FiniteDuration patience) {
+        var targets =
+                search().contactPoints().stream()
+                        .map(node ->
+                                new ResolvedTarget(Host.of(node), Option.empty(), Option.empty()))
+                        .toList();
+        return Futures.successful(
+                new Resolved(lookup.serviceName(), CollectionConverters.asScala(targets).toList()));
+    }
+}

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cloud;
+
+import com.typesafe.config.Config;
+import io.selvedge.authority.AuthorityRehearsal;
+import io.selvedge.authority.AuthoritySettings;
+import io.selvedge.authority.CloudAuthority;
+import io.selvedge.authority.RecordKeyFile;
+import io.selvedge.bootstrap.CloudPeers;
+import io.selvedge.enrolment.AuthorityFolder;
+import io.selvedge.enrolment.Lifetime;
+import io.selvedge.enrolment.Renewer;
+import io.selvedge.enrolment.TokenSettings;
+import io.selvedge.fabric.trust.View;
+import io.selvedge.membership.ClusterSettings;
+import io.selvedge.membership.TlsStores;
+import io.selvedge.model.IpAddress;
+import io.selvedge.node.NodeAuthority;
+import io.selvedge.node.settings.NodeSettings;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** Opens a {@link CloudAuthority} for any node that has this module on its class path. */
+public final class CloudAuthorityProvider implements NodeAuthority.Provider {
+    @Override
+    public NodeAuthority open(NodeSettings node, NodeAuthority.Host host) throws IOException {
+        var settings = AuthoritySettings.of(node);
+        var tokens = TokenSettings.of(node, settings.folders());
+        var lifetime = new Lifetime(node.all().getDuration("authority.certificate-lifetime"));
+        requireObeyed(settings.key(), host.believed().get());
+        var authority =
+                CloudAuthority.open(parts(node, settings, host), host.held(), host.publish());
+        if (tokens != null) {
+            authority.runs("token-door", new TokenDoor(tokens, node, host, authority::wanted));
+        }
+        if (settings.folders() != null) {
+            var renewer =
+                    new Renewer(
+                            new AuthorityFolder(settings.folders().state()),
+                            lifetime,
+                            host.courier(),
+                            node.enrolment());
+            authority.runs("renewal", new RenewalRounds(renewer, host));
+        }
+        return authority;
+    }
+
+    @Override
+    public NodeAuthority rehearse(Path folder, ClusterSettings place, Runnable granted)
+            throws IOException {
+        return AuthorityRehearsal.open(folder, place, granted);
+    }
+
+    private static CloudAuthority.Parts parts(
+            NodeSettings node, AuthoritySettings settings, NodeAuthority.Host host)
+            throws IOException {
+        var own = host.identity().grant();
+        var cloud = new CloudGrants(host.believed());
+        var names = cloud.names();
+        names.add(own.name());
+        return new CloudAuthority.Parts(
+                host.identity().subject().cluster(),
+                own.name(),
+                names,
+                settings.key(),
+                settings.journal(),
+                new CloudAuthority.Api(
+                        own.fabricAddress(),
+                        node.apiPort(),
+                        TlsStores.in(node.enrolment()),
+                        cloud::hold,
+                        host.seen(),
+                        host.inquiry(),
+                        host.wishes()),
+                settings.folders(),
+                peers(node.all().getConfig("bootstrap"), cloud));
+    }
+
+    private static CloudPeers peers(Config settings, CloudGrants cloud) {
+        var account = Path.of(settings.getString("service-account"));
+        try {
+            return new CloudPeers(
+                    cloud::machines,
+                    settings.getStringList("contact-points").stream()
+                            .map(IpAddress::parse)
+                            .toList(),
+                    account,
+                    Files.isDirectory(account) ? settings.getString("pod-selector") : "");
+        } catch (IllegalArgumentException wrong) {
+            throw new IllegalArgumentException(
+                    "selvedge.node.bootstrap.contact-points are fabric addresses: "
+                            + wrong.getMessage(),
+                    wrong);
+        }
+    }
+
+    /** What another key signed would be for nobody, and look as if it were done. */
+    private static void requireObeyed(Path file, View believed) throws IOException {
+        if (Files.exists(file)) {
+            var key = RecordKeyFile.read(file).key();
+            if (!believed.isAuthority(key) || believed.isRevoked(key)) {
+                throw new IOException(
+                        "%s holds the key of %.8s, which no node obeys, or not yet: put there the one that the publishing cloud node has"
+                                .formatted(file, key));
+            }
+        }
+    }
+}

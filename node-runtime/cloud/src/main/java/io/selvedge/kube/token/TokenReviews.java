@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kube.token;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.jr.ob.JSON;
+import io.fabric8.kubernetes.api.model.authentication.TokenReviewBuilder;
+import io.fabric8.kubernetes.api.model.authentication.TokenReviewStatus;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientBuilder;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.selvedge.enrolment.BoundToken;
+import io.selvedge.enrolment.TokenSettings;
+import io.selvedge.join.JoinRefused;
+import io.selvedge.kube.source.ApiAccess;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Base64;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Has an API server review tokens, one at a time: anybody can make this ask. Thread-safe. */
+public final class TokenReviews implements BoundToken.Review, BoundToken.Nodes, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(TokenReviews.class);
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final String EXTRA = "authentication.kubernetes.io/";
+
+    /** For one's turn. */
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+    private final TokenSettings settings;
+    private final String audience;
+    private final Semaphore turn = new Semaphore(1, true);
+    private volatile @Nullable KubernetesClient client;
+
+    public TokenReviews(TokenSettings settings, String fabric) {
+        this.settings = settings;
+        this.audience = TokenSettings.audience(fabric);
+    }
+
+    @Override
+    public BoundToken of(String token) throws IOException {
+        var review =
+                new TokenReviewBuilder()
+                        .withNewSpec()
+                        .withToken(token)
+                        .withAudiences(audience)
+                        .endSpec()
+                        .build();
+        var said = inTurn(api -> api.tokenReviews().create(review)).getStatus();
+        // An authenticator that knows of no audiences says yes, and names none.
+        if (!Objects.equals(said.getAuthenticated(), true)
+                || !said.getAudiences().contains(audience)) {
+            throw new JoinRefused(
+                    "Kubernetes does not take this token (%s): it has to be a fresh one of this cluster, for the audience %s"
+                            .formatted(
+                                    Objects.requireNonNullElse(
+                                            said.getError(), "it gives no reason"),
+                                    audience));
+        }
+        var user = said.getUser().getUsername();
+        if (!user.equals("system:serviceaccount:" + settings.serviceAccount())) {
+            throw new JoinRefused(
+                    "this token is of %s: take one of the service account %s"
+                            .formatted(user, settings.serviceAccount()));
+        }
+        return new BoundToken(
+                extra(said, "credential-id"),
+                issued(token),
+                extra(said, "node-name"),
+                extra(said, "node-uid"));
+    }
+
+    @Override
+    public @Nullable String uidOf(String node) throws IOException {
+        return inTurn(api -> Optional.ofNullable(api.nodes().withName(node).get()))
+                .map(found -> found.getMetadata().getUid())
+                .orElse(null);
+    }
+
+    /** Of one that was found good; a review does not repeat it. */
+    private static Instant issued(String token) throws IOException {
+        var claims = Base64.getUrlDecoder().decode(token.split("\\.", -1)[1]);
+        return Instant.ofEpochSecond(JSON.readTree(claims).path("iat").asLong());
+    }
+
+    private static String extra(TokenReviewStatus said, String name) throws JoinRefused {
+        var values = said.getUser().getExtra().getOrDefault(EXTRA + name, List.of());
+        if (values.size() != 1) {
+            throw new JoinRefused(
+                    "this token has no %s: take one that is bound to a Node, or to a pod on it, by Kubernetes 1.30 or later"
+                            .formatted(name));
+        }
+        return values.getFirst();
+    }
+
+    private <T> T inTurn(Function<KubernetesClient, T> question) throws IOException {
+        try {
+            if (!turn.tryAcquire(PATIENCE.toMillis(), TimeUnit.MILLISECONDS)) {
+                throw new IOException("Kubernetes is slow to review tokens: do the same again");
+            }
+        } catch (InterruptedException closed) {
+            Thread.currentThread().interrupt();
+            throw new IOException("the cloud node ends: do the same again", closed);
+        }
+        try {
+            return question.apply(client());
+        } catch (KubernetesClientException failed) {
+            close(); // Its own token, or the CA, may be another by now.
+            LOG.warn("no review of a token: {}", ApiAccess.why(failed));
+            throw new IOException(
+                    "Kubernetes cannot be asked about this token, as the cloud node's log tells: do the same again, or have the node invited",
+                    failed);
+        } finally {
+            turn.release();
+        }
+    }
+
+    private KubernetesClient client() throws IOException {
+        var open = client;
+        if (open == null) {
+            open = new KubernetesClientBuilder().withConfig(settings.access().config()).build();
+            client = open;
+        }
+        return open;
+    }
+
+    /** The next review connects anew. */
+    @Override
+    public void close() {
+        var open = client;
+        client = null;
+        if (open != null) {
+            open.close();
+        }
+    }
+}

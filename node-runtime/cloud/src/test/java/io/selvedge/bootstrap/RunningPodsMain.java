@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.bootstrap;
+
+import akka.actor.ActorSystem;
+import com.typesafe.config.ConfigFactory;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+
+/**
+ * Prints where pods run, as a search asks it, in a process of its own: Akka has its API server from
+ * the environment.
+ */
+public final class RunningPodsMain {
+    private RunningPodsMain() {}
+
+    /** With the folder of a service account and a selector; answers each line that it reads. */
+    public static void main(String[] arguments) throws IOException {
+        var peers = new CloudPeers(Map::of, List.of(), Path.of(arguments[0]), arguments[1]);
+        var settings =
+                RunningPods.settings(peers.account())
+                        .withFallback(
+                                ConfigFactory.parseResources(Bootstrap.class, "bootstrap.conf"))
+                        .withFallback(
+                                ConfigFactory.parseString(
+                                        "akka { loglevel = OFF, stdout-loglevel = OFF }"));
+        var pods = new RunningPods(ActorSystem.create("pods", ConfigFactory.load(settings)), peers);
+        while (System.in.read() >= 0) {
+            pods.refresh();
+            System.out.println(new TreeSet<>(pods.addresses()));
+        }
+        Runtime.getRuntime().halt(0);
+    }
+}
