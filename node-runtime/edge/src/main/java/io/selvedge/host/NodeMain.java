@@ -2,7 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.host;
 
+import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.command.CommandGroup;
+import java.io.IOException;
+import java.net.StandardProtocolFamily;
+import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -35,6 +39,9 @@ public final class NodeMain extends CommandGroup {
                     "version",
                     "train");
 
+    /** Those that somebody waits for, and that only ask a node. */
+    private static final Set<String> ASKING = Set.of("status", "explain", "why-not");
+
     public static void main(String[] args) {
         run(args, words -> commandLine(NamedCommands.NONE, words));
     }
@@ -45,6 +52,9 @@ public final class NodeMain extends CommandGroup {
                 && args[0].equals("node")
                 && System.getProperty("selvedge.log") == null) {
             System.setProperty("selvedge.log", "INFO");
+        }
+        if (args.length > 0 && ASKING.contains(args[0])) {
+            Thread.ofPlatform().daemon().start(NodeMain::prepareToAsk);
         }
         boolean node = args.length == 3 && args[0].equals("node") && args[1].equals("--config");
         end(node ? RunNodeCommand.run(Path.of(args[2])) : commands.apply(args).execute(args));
@@ -102,5 +112,18 @@ public final class NodeMain extends CommandGroup {
             case "help" -> new HelpCommand();
             default -> throw NamedCommands.unknown(name);
         };
+    }
+
+    /**
+     * The first socket, virtual thread and JSON take as long as picocli's start: so both run side
+     * by side.
+     */
+    private static void prepareToAsk() {
+        try {
+            JSON.std.mapFrom("{\"ready\":[1]}");
+            SocketChannel.open(StandardProtocolFamily.UNIX).close();
+            Thread.startVirtualThread(() -> {});
+        } catch (IOException unprepared) { // The command meets the same, and says it.
+        }
     }
 }
