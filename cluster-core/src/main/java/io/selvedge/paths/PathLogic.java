@@ -80,7 +80,8 @@ public final class PathLogic {
                 var why = new Reason("its tunnel stands; " + peer.reason().rule(), List.of());
                 routesTo(peer).forEach(route -> routes.put(route.key(), new Planned<>(route, why)));
             }
-            if (Tunnels.with(peer, observed.of(peer.daemon())).stand()) {
+            if (Tunnels.with(peer, observed.of(peer.daemon())).stand()
+                    && !isUnsettled(plan, peer, observed)) {
                 probeRoutes(plan, peer).forEach(route -> routes.put(route.key(), route(route)));
             }
         }
@@ -97,6 +98,26 @@ public final class PathLogic {
                 asked,
                 asking.unanswered(),
                 tunnels.isDoubtful());
+    }
+
+    /**
+     * Whether an association of another plan still connects beside a direct path that nobody needs
+     * yet. The peer would send by it a moment before it stands here; without answers, it stays on
+     * the relay.
+     */
+    private boolean isUnsettled(Plan plan, PeerPlan peer, Observed observed) {
+        var planned = peer.connection();
+        return peer.daemon() == Daemon.DIRECT
+                && planned != null
+                && observed.direct().stream()
+                        .filter(Associations::isConnecting)
+                        .filter(Association::initiator)
+                        .map(Association::connection)
+                        .anyMatch(name ->
+                                Associations.isWith(peer.name(), name)
+                                        && !name.equals(planned.name()))
+                && routesTo(peer).stream().noneMatch(route -> stands(route, observed))
+                && isRelayUp(plan, observed);
     }
 
     /** Probes take the tunnel's device before anything else does. */

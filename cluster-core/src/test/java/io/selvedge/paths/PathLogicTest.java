@@ -373,6 +373,29 @@ class PathLogicTest {
         assertEnds(actions(relay, both, FormerTunnels.AGREEMENT_MILLIS), 1);
     }
 
+    @Test
+    void nobodyLeavesTheRelayWhileWhatWouldHideThePathStillConnects() {
+        var like = former(1);
+        var late =
+                new Association(
+                        1,
+                        like.connection(),
+                        like.remoteId(),
+                        Association.State.CONNECTING,
+                        true,
+                        like.localAddress(),
+                        like.remoteAddress(),
+                        like.remotePort(),
+                        like.age(),
+                        List.of());
+        var both = List.of(late, up(2, connection(2)));
+        var probed = new IpResource.ProbeRoute(PEER, "ipsec1", Fabrics.fabricAddress(1)).key();
+        assertThat(step(both, none(), 0).routes()).doesNotContainKey(probed);
+        assertThat(step(both, routes(), 0).routes()).as("a path that carries").containsKey(probed);
+        assertEnds(actions(relay, both, FormerTunnels.AGREEMENT_MILLIS), 1);
+        assertThat(step(direct, none(), 3_100).routes()).containsKey(probed);
+    }
+
     private static Association with(Association tunnel, long child) {
         var of = tunnel.children().getFirst();
         var other = new Association.Child(child + 100, of.local(), of.remote(), "c0", "c1", 90, 0);
