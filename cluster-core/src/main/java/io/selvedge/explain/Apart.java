@@ -7,6 +7,7 @@ import io.selvedge.explain.Explanation.Reached;
 import io.selvedge.explain.Explanation.State;
 import io.selvedge.fabric.trust.View;
 import io.selvedge.fabric.trust.View.Believed;
+import io.selvedge.model.CloudAccess;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Subject;
 import java.util.Collections;
@@ -19,13 +20,14 @@ import java.util.TreeSet;
 public final class Apart {
     private Apart() {}
 
-    /** What a cloud node says of two edges; empty when they share a Community. */
+    /** What a cloud node says of two nodes; empty when their pods may talk. */
     public static Optional<Reached> of(View view, Subject one, Subject other) {
         var here = grant(view, one).payload();
         var there = grant(view, other).payload();
-        return here.isEdge()
-                        && there.isEdge()
-                        && Collections.disjoint(here.communities(), there.communities())
+        return here.isClosedTo(there)
+                        || (here.isEdge()
+                                && there.isEdge()
+                                && Collections.disjoint(here.communities(), there.communities()))
                 ? Optional.of(seen(view, one, other))
                 : Optional.empty();
     }
@@ -34,6 +36,15 @@ public final class Apart {
     static Reached seen(View view, Subject one, Subject other) {
         var here = grant(view, one);
         var there = grant(view, other);
+        if (here.payload().isClosedTo(there.payload())) {
+            var edge = here.payload().isEdge() ? here : there;
+            return new Reached(
+                    Link.COMMUNITY,
+                    State.BROKEN,
+                    edge.payload().name() + " is closed to the cloud's pods",
+                    List.of(edge.record()),
+                    "remove the label %s of that Node".formatted(CloudAccess.LABEL));
+        }
         var listed = new TreeSet<String>();
         view.communities()
                 .forEach((name, community) -> {

@@ -170,7 +170,12 @@ public final class Explainer {
                 }
             }
         }
-        return null;
+        var settings = now.view().settings();
+        return settings != null
+                        && settings.payload().cloud().attaches(here.payload())
+                        && !here.payload().isClosedTo(there.payload())
+                ? new Reason("every node with the cloud", List.of(settings.record()))
+                : null;
     }
 
     private boolean path() {
@@ -275,6 +280,10 @@ public final class Explainer {
     }
 
     private String routes() {
+        var by = now.plan().cloud().connector();
+        if (!by.isEmpty()) {
+            return "as the cloud's CNI goes to " + listed(by);
+        }
         var carrier = carrier();
         return carrier.routes().stream()
                 .filter(route ->

@@ -3,7 +3,6 @@
 package io.selvedge.explain;
 
 import io.selvedge.fabric.trust.View;
-import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -49,7 +48,7 @@ public final class Revision {
     /** All that the authority has to tell a node: on cloud nodes everything, else {@link #of}. */
     public static String told(View view, Subject node) {
         var grant = view.grant(node);
-        if (grant == null || !grant.payload().roles().contains(Role.CLOUD)) {
+        if (grant == null || grant.payload().isEdge()) {
             return of(view, node);
         }
         var records = new TreeSet<String>();
@@ -81,7 +80,7 @@ public final class Revision {
                     .forEach((node, grant) -> {
                         if (settings
                                 || change.granted().contains(node)
-                                || grant.payload().roles().contains(Role.CLOUD)
+                                || !grant.payload().isEdge()
                                 || !Collections.disjoint(
                                         communities, grant.payload().communities())) {
                             concerned.add(node);

@@ -41,7 +41,10 @@ public record ClusterSettings(
         if (grant.isConnector()) {
             roles.add(Role.CLOUD);
         }
-        var dataCenter = roles.contains(Role.CLOUD) ? CLOUD : grant.site();
+        var dataCenter =
+                roles.contains(Role.CLOUD)
+                        ? CLOUD
+                        : roles.contains(Role.AGENT) ? "agent-" + grant.name() : grant.site();
         return new ClusterSettings(grant.fabricAddress(), port, dataCenter, roles, stores);
     }
 

@@ -3,6 +3,8 @@
 package io.selvedge.model;
 
 import java.math.BigInteger;
+import java.util.Collection;
+import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -72,6 +74,33 @@ public record Cidr(IpAddress base, int length) implements Comparable<Cidr> {
                     .forEach(other -> common.add(one.contains(other) ? other : one));
         }
         return common;
+    }
+
+    /** The fewest prefixes that hold the same addresses. */
+    public static SortedSet<Cidr> merged(Collection<Cidr> prefixes) {
+        var merged = new TreeSet<Cidr>();
+        for (var next : new TreeSet<>(prefixes)) {
+            if (!merged.isEmpty() && merged.last().contains(next)) {
+                continue;
+            }
+            while (!merged.isEmpty() && merged.last().isOtherHalfOf(next)) {
+                next = of(merged.removeLast().base, next.length - 1);
+            }
+            merged.add(next);
+        }
+        return merged;
+    }
+
+    private boolean isOtherHalfOf(Cidr other) {
+        return length == other.length && length > 0 && of(base, length - 1).contains(other);
+    }
+
+    /** The gateway of the first of these prefixes that is of an address's family. */
+    public static Optional<IpAddress> gatewayFor(IpAddress address, Collection<Cidr> prefixes) {
+        return prefixes.stream()
+                .filter(each -> each.isV6() == address.isV6())
+                .map(Cidr::gateway)
+                .findFirst();
     }
 
     /** The address {@code index} places after the base; the index must lie within the prefix. */

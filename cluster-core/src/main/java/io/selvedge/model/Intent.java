@@ -39,6 +39,7 @@ public record Intent(
      *
      * @param podPools from which edges without pod CIDRs of their own are given one of each family
      * @param fabricCidr where the nodes' own addresses are to be; null lets the authority choose
+     * @param cloud null for {@link CloudNetwork#NONE}, as journals and digests always had it
      */
     public record FabricIntent(
             String cluster,
@@ -46,7 +47,8 @@ public record Intent(
             SortedSet<Cidr> serviceCidrs,
             SortedMap<String, List<IpAddress>> connectors,
             SortedSet<PodPool> podPools,
-            @Nullable Cidr fabricCidr) {
+            @Nullable Cidr fabricCidr,
+            @Nullable CloudNetwork cloud) {
         public FabricIntent(
                 String cluster,
                 SortedSet<Cidr> clusterCidrs,
@@ -61,10 +63,11 @@ public record Intent(
                 SortedSet<Cidr> serviceCidrs,
                 SortedMap<String, List<IpAddress>> connectors,
                 SortedSet<PodPool> podPools) {
-            this(cluster, clusterCidrs, serviceCidrs, connectors, podPools, null);
+            this(cluster, clusterCidrs, serviceCidrs, connectors, podPools, null, null);
         }
 
         public FabricIntent {
+            cloud = CloudNetwork.NONE.equals(cloud) ? null : cloud;
             podPools = Collections.unmodifiableSortedSet(new TreeSet<>(podPools));
             clusterCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(clusterCidrs));
             serviceCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(serviceCidrs));
@@ -96,6 +99,7 @@ public record Intent(
      * @param site empty when the manifest has none; the node is then a site of its own
      * @param blocks in which Calico has its pods, whatever {@code podCidrs} say; not ours to give
      *     out
+     * @param access null for {@link CloudAccess#PODS}, as journals and digests always had it
      */
     public record NodeIntent(
             String name,
@@ -106,7 +110,8 @@ public record Intent(
             String region,
             SortedSet<Cidr> podCidrs,
             List<IpAddress> publicAddresses,
-            SortedSet<Cidr> blocks) {
+            SortedSet<Cidr> blocks,
+            @Nullable CloudAccess access) {
         /** One whose pods Selvedge attaches. */
         public NodeIntent(
                 String name,
@@ -117,17 +122,32 @@ public record Intent(
                 String region,
                 SortedSet<Cidr> podCidrs,
                 List<IpAddress> publicAddresses) {
-            this(name, uid, roles, site, zone, region, podCidrs, publicAddresses, new TreeSet<>());
+            this(
+                    name,
+                    uid,
+                    roles,
+                    site,
+                    zone,
+                    region,
+                    podCidrs,
+                    publicAddresses,
+                    new TreeSet<>(),
+                    null);
         }
 
         public NodeIntent {
+            access = CloudAccess.PODS.equals(access) ? null : access;
             roles = Collections.unmodifiableSortedSet(new TreeSet<>(roles));
             podCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(podCidrs));
             publicAddresses = List.copyOf(publicAddresses);
             blocks = Collections.unmodifiableSortedSet(new TreeSet<>(blocks));
         }
 
-        /** Whether another than Selvedge attaches its pods. */
+        public CloudAccess cloudAccess() {
+            return access == null ? CloudAccess.PODS : access;
+        }
+
+        /** Whether Calico attaches its pods, and the Fabric does not say so. */
         public boolean ofCalico() {
             return !blocks.isEmpty();
         }

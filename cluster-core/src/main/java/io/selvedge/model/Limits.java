@@ -35,6 +35,7 @@ public sealed interface Limits {
         public boolean permits(Payload.NodeGrant grant) {
             return grant.roles().equals(Set.of(Role.EDGE))
                     && sites.contains(grant.site())
+                    && grant.access().addresses().isEmpty()
                     && fabricCidr.contains(grant.fabricAddress())
                     && grant.podCidrs().stream()
                             .allMatch(pods ->

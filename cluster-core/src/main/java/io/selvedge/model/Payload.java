@@ -32,7 +32,8 @@ public sealed interface Payload {
             Cidr fabricCidr,
             SortedMap<Subject, List<IpAddress>> connectors,
             int mtu,
-            Bytes lanKey)
+            Bytes lanKey,
+            CloudNetwork cloud)
             implements Payload {
         public static final int LAN_KEY_SIZE = 32;
 
@@ -49,7 +50,7 @@ public sealed interface Payload {
             connectors = Collections.unmodifiableSortedMap(copy);
         }
 
-        /** The settings of a fabric without such a key. */
+        /** The settings of a fabric without such a key, whose cloud has nothing but connectors. */
         public FabricSettings(
                 String cluster,
                 SortedSet<Cidr> clusterCidrs,
@@ -57,7 +58,15 @@ public sealed interface Payload {
                 Cidr fabricCidr,
                 SortedMap<Subject, List<IpAddress>> connectors,
                 int mtu) {
-            this(cluster, clusterCidrs, serviceCidrs, fabricCidr, connectors, mtu, Bytes.EMPTY);
+            this(
+                    cluster,
+                    clusterCidrs,
+                    serviceCidrs,
+                    fabricCidr,
+                    connectors,
+                    mtu,
+                    Bytes.EMPTY,
+                    CloudNetwork.NONE);
         }
 
         /** Whether pods of the cluster, or its nodes, have IPv6 addresses. */
@@ -102,7 +111,8 @@ public sealed interface Payload {
             SortedSet<Subject> backbone,
             RecordKey recordKey,
             IkeKey ikeKey,
-            Bytes possession)
+            Bytes possession,
+            CloudAccess access)
             implements Payload {
         public static final int POSSESSION_SIZE_MAX = 256;
 
@@ -141,11 +151,24 @@ public sealed interface Payload {
                     backbone,
                     recordKey,
                     ikeKey,
-                    Bytes.EMPTY);
+                    Bytes.EMPTY,
+                    CloudAccess.PODS);
         }
 
         public boolean isEdge() {
             return roles.contains(Role.EDGE);
+        }
+
+        /**
+         * Whether one of the two is an edge that is closed to the cloud, and the other is there.
+         */
+        public boolean isClosedTo(NodeGrant other) {
+            return isEdge() != other.isEdge() && (access.denied() || other.access.denied());
+        }
+
+        /** Whether the authority lives on it: neither on edges nor on cloud agents. */
+        public boolean hasAuthority() {
+            return roles.contains(Role.CLOUD) || isConnector();
         }
 
         public boolean isConnector() {

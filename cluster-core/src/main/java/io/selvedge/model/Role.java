@@ -6,7 +6,10 @@ package io.selvedge.model;
 public enum Role {
     CLOUD,
     CONNECTOR,
-    EDGE;
+    EDGE,
+
+    /** A cloud agent: its pods are the cloud's, and it has no part in the authority. */
+    AGENT;
 
     @Override
     public String toString() {

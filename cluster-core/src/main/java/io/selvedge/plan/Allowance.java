@@ -76,7 +76,7 @@ final class Allowance {
             var party = party(other);
             if (party != null && decides(cloud, party)) {
                 var records = List.of(cloud.grant().record(), party.grant().record());
-                meet(cloud, party, new Reason("every node with the cloud", records));
+                meet(cloud, party, new Reason(CloudPlanner.RULE, records));
             }
         }
     }
@@ -133,6 +133,9 @@ final class Allowance {
     }
 
     private void meet(Party a, Party b, Reason why) {
+        if (a.grant().payload().isClosedTo(b.grant().payload())) {
+            return;
+        }
         for (var from : a.pods()) {
             for (var to : b.pods()) {
                 if (from.cidr().isV6() == to.cidr().isV6()) {

@@ -115,6 +115,22 @@ public sealed interface FilterResource extends Resource {
         }
     }
 
+    /** Pods of the cloud that another CNI attaches: they may talk with each {@link OpenEdge}. */
+    record CloudPods(Cidr cidr) implements FilterResource {
+        @Override
+        public String key() {
+            return "cloud " + cidr;
+        }
+    }
+
+    /** A pod CIDR of an edge that is not closed to the cloud. */
+    record OpenEdge(Cidr cidr) implements FilterResource {
+        @Override
+        public String key() {
+            return "open " + cidr;
+        }
+    }
+
     /** A service CIDR: a packet to it that nothing translated is dropped. */
     record Services(Cidr cidr) implements FilterResource {
         @Override

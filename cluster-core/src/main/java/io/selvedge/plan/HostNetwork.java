@@ -4,27 +4,73 @@ package io.selvedge.plan;
 
 import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The prefixes of the host's own network. Where one lies in a prefix of the fabric, as a plant's
  * LAN in 10/8 or an uplink behind carrier-grade NAT may, the host goes first: without its underlay
  * a node is nothing.
+ *
+ * @param routers where its routes lead that are not the default, as those of another CNI
  */
-public record HostNetwork(SortedSet<Cidr> prefixes) {
+public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> routers) {
     /** Below the rules of own pods. */
     private static final int PRIORITY = 101;
 
-    public static final HostNetwork UNKNOWN = new HostNetwork(new TreeSet<>());
+    public static final HostNetwork UNKNOWN = new HostNetwork(new TreeSet<>(), new TreeMap<>());
 
     public HostNetwork {
         prefixes = Collections.unmodifiableSortedSet(new TreeSet<>(prefixes));
+        routers = Collections.unmodifiableSortedMap(new TreeMap<>(routers));
+    }
+
+    /** A next hop. */
+    public record Router(IpAddress address, String device) {}
+
+    /**
+     * The plan of a cloud agent, with its edges behind whatever leads to the connector's own pods
+     * (N8).
+     *
+     * @param silent addresses of the connector that have stopped answering
+     */
+    public Plan routed(Plan plan, Set<IpAddress> silent) {
+        var cloud = plan.cloud();
+        if (cloud.connector().isEmpty()) {
+            return plan;
+        }
+        var ip = new TreeMap<>(plan.ip());
+        for (var connector : cloud.connector()) {
+            var hop = silent.contains(connector) ? null : hop(connector, cloud.gateways());
+            var why = new Reason("the cloud's own way to the connector's " + connector, List.of());
+            for (var to : cloud.behind()) {
+                if (hop != null && to.isV6() == connector.isV6()) {
+                    var route = new IpResource.EdgeRoute(to, hop);
+                    ip.remove(new IpResource.EdgeRoute(to, null).key());
+                    ip.put(route.key(), new Planned<>(route, why));
+                }
+            }
+        }
+        return plan.with(ip, plan.filter(), cloud);
+    }
+
+    private IpResource.@Nullable Hop hop(IpAddress to, List<IpAddress> gateways) {
+        var source = gateways.stream().filter(own -> own.isV6() == to.isV6()).findFirst();
+        for (int length = to.bits(); length > 0 && source.isPresent(); length--) {
+            var router = routers.get(Cidr.of(to, length));
+            if (router != null) {
+                return new IpResource.Hop(router.address(), router.device(), source.get());
+            }
+        }
+        return null;
     }
 
     /** By prefix of the host, the one of the fabric that it shares addresses with. */
@@ -72,15 +118,7 @@ public record HostNetwork(SortedSet<Cidr> prefixes) {
                 filter.put(lan.key(), new Planned<>(lan, why));
             }
         });
-        return new Plan(
-                plan.self(),
-                plan.ownAddress(),
-                ip,
-                filter,
-                plan.cni(),
-                plan.relay(),
-                plan.direct(),
-                plan.peers());
+        return plan.with(ip, filter, plan.cloud());
     }
 
     private static boolean isFree(Cidr prefix, View view) {

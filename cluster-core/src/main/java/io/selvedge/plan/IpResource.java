@@ -8,6 +8,7 @@ import java.util.Collections;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** What Selvedge keeps in the kernel's IP stack, beside the tunnels and the filter. */
 public sealed interface IpResource extends Resource {
@@ -121,6 +122,27 @@ public sealed interface IpResource extends Resource {
         @Override
         public String key() {
             return "probed " + to + " dev " + device + " src " + source;
+        }
+    }
+
+    /**
+     * Where a node beside another CNI sends packets for an edge's pods that no tunnel of its own
+     * takes. Goes before that CNI's routes, which may lead to the edge in clear.
+     *
+     * @param hop null for nowhere
+     */
+    record EdgeRoute(Cidr to, @Nullable Hop hop) implements IpResource {
+        @Override
+        public String key() {
+            return "edge " + to + " " + (hop == null ? "unreachable" : hop.words());
+        }
+    }
+
+    /** The next router on a device, and the address from which the host itself sends there. */
+    record Hop(IpAddress via, String device, IpAddress source) {
+        /** As ip-route(8) has them. */
+        public String words() {
+            return "via " + via + " dev " + device + " src " + source;
         }
     }
 

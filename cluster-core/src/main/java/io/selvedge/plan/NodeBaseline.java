@@ -3,6 +3,7 @@
 package io.selvedge.plan;
 
 import io.selvedge.fabric.trust.View.Believed;
+import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import java.util.ArrayList;
@@ -24,18 +25,36 @@ record NodeBaseline(
     static NodeBaseline of(
             Believed<FabricSettings> settings,
             @Nullable Believed<NodeGrant> own,
-            NodeDefaults defaults) {
+            NodeDefaults machine) {
         var ip = new ArrayList<Planned<IpResource>>();
         var filter = new ArrayList<Planned<FilterResource>>();
         var cni = new ArrayList<Planned<Conflist>>();
+        var cloud = settings.payload().cloud();
+        boolean beside =
+                own == null
+                        ? cloud.cni() != Cni.SELVEDGE && machine.inCloud()
+                        : cloud.attaches(own.payload());
+        var defaults = beside && cloud.cni() == Cni.CALICO ? machine.besideCalico() : machine;
         closed(settings, defaults, ip, filter);
+        if (beside) {
+            besideAnotherCni(settings, own, defaults, ip);
+        } else {
+            guarded(settings, defaults, ip, filter);
+        }
         if (own != null) {
-            granted(own, defaults, ip, filter);
+            ip.add(
+                    new Planned<>(
+                            new IpResource.Address(
+                                    own.payload().fabricAddress(), defaults.ownDevice()),
+                            byGrant(own)));
+            if (!beside) {
+                granted(own, defaults, ip, filter);
+            }
             if (own.payload().isConnector()) {
                 relaying(settings, own, defaults, ip);
             }
             paths(settings, own, defaults, ip);
-            if (!own.payload().podCidrs().isEmpty()) {
+            if (!beside && !own.payload().podCidrs().isEmpty()) {
                 cni.add(
                         new Planned<>(
                                 new Conflist(
@@ -55,8 +74,7 @@ record NodeBaseline(
             NodeDefaults defaults,
             List<Planned<IpResource>> ip,
             List<Planned<FilterResource>> filter) {
-        var closed =
-                new Reason("fail closed: nothing outside a tunnel", List.of(settings.record()));
+        var closed = failClosed(settings);
         var says = settings.payload();
         NodeDefaults.SYSCTLS.forEach(
                 sysctl -> ip.add(new Planned<>(sysctl, new Reason("a node forwards", List.of()))));
@@ -78,13 +96,59 @@ record NodeBaseline(
                                 defaults.clusterPort(),
                                 defaults.apiPort()),
                         closed));
-        for (var cidr : says.clusterCidrs()) {
-            ip.add(new Planned<>(new IpResource.Unreachable(cidr), closed));
-            filter.add(new Planned<>(new FilterResource.Cluster(cidr), closed));
-        }
+
         if (defaults.serves(says.fabricCidr())) {
             ip.add(new Planned<>(new IpResource.Unreachable(says.fabricCidr()), closed));
             filter.add(new Planned<>(new FilterResource.Fabric(says.fabricCidr()), closed));
+        }
+    }
+
+    private static Reason failClosed(Believed<FabricSettings> settings) {
+        return new Reason("fail closed: nothing outside a tunnel", List.of(settings.record()));
+    }
+
+    /** Flannel's gateway comes with the first pod, and the host needs it before. */
+    private static void besideAnotherCni(
+            Believed<FabricSettings> settings,
+            @Nullable Believed<NodeGrant> own,
+            NodeDefaults defaults,
+            List<Planned<IpResource>> ip) {
+        for (var cluster : settings.payload().clusterCidrs()) {
+            ip.add(
+                    new Planned<>(
+                            new IpResource.RuleToTable(
+                                    cluster.isV6(),
+                                    NodeDefaults.EDGE_TABLE,
+                                    NodeDefaults.EDGE_PRIORITY),
+                            failClosed(settings)));
+            // Without an overlay, the cloud's own packets may have to take the default route.
+            if (own == null
+                    || !own.payload().podCidrs().isEmpty()
+                    || settings.payload().cloud().pods().stream().noneMatch(cluster::overlaps)) {
+                ip.add(new Planned<>(new IpResource.Unreachable(cluster), failClosed(settings)));
+            }
+        }
+        if (own != null && settings.payload().cloud().cni() == Cni.FLANNEL) {
+            for (var pods : own.payload().podCidrs()) {
+                ip.add(
+                        new Planned<>(
+                                new IpResource.Address(pods.gateway(), defaults.ownDevice()),
+                                byGrant(own)));
+            }
+        }
+    }
+
+    /** Where Selvedge attaches the pods, all that concerns pods and services is its own affair. */
+    private static void guarded(
+            Believed<FabricSettings> settings,
+            NodeDefaults defaults,
+            List<Planned<IpResource>> ip,
+            List<Planned<FilterResource>> filter) {
+        var closed = failClosed(settings);
+        var says = settings.payload();
+        for (var cidr : says.clusterCidrs()) {
+            ip.add(new Planned<>(new IpResource.Unreachable(cidr), closed));
+            filter.add(new Planned<>(new FilterResource.Cluster(cidr), closed));
         }
         for (var cidr : says.serviceCidrs()) {
             ip.add(new Planned<>(new IpResource.DeviceRoute(cidr, defaults.ownDevice()), closed));
@@ -103,7 +167,7 @@ record NodeBaseline(
             List<Planned<FilterResource>> filter) {
         var why = byGrant(own);
         var device = defaults.ownDevice();
-        ip.add(new Planned<>(new IpResource.Address(own.payload().fabricAddress(), device), why));
+
         var podCidrs = own.payload().podCidrs();
         if (!podCidrs.isEmpty()) {
             ip.add(new Planned<>(new IpResource.PodBridge(defaults.bridge(), podCidrs), why));

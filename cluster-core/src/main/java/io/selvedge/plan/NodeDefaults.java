@@ -21,6 +21,8 @@ import java.util.stream.Collectors;
  * @param clusterPort TCP port of the Akka cluster
  * @param apiPort TCP port of the authority's API; 0 on nodes that neither serve nor ask it
  * @param ipv6 whether the machine's kernel has IPv6; else nothing of it is planned
+ * @param inCloud whether it was enrolled as another than an edge: when its grant ends, the pods of
+ *     another CNI go on
  */
 public record NodeDefaults(
         String relayDevice,
@@ -31,11 +33,18 @@ public record NodeDefaults(
         int gatewayPort,
         int clusterPort,
         int apiPort,
-        boolean ipv6) {
+        boolean ipv6,
+        boolean inCloud) {
     /** The devices that userspace ESP makes, numbered as its daemons start: the relay's first. */
     public static final String RELAY_DEVICE = "ipsec0";
 
     public static final String DIRECT_DEVICE = "ipsec1";
+
+    /**
+     * The own device beside Calico, which takes the newest device's address for its node's unless
+     * the name is one of some that it passes over.
+     */
+    public static final String BESIDE_CALICO = "dummy-selvedge";
 
     /** The name of the CNI network, which never changes on a node: host-local files by it. */
     public static final String NETWORK = "selvedge";
@@ -49,6 +58,10 @@ public record NodeDefaults(
     /** The routing table of the direct tunnels that stand, whether they carry or not. */
     public static final int PROBE_TABLE = 222;
 
+    /** The routing table of {@link IpResource.EdgeRoute}s. */
+    public static final int EDGE_TABLE = 223;
+
+    static final int EDGE_PRIORITY = 230;
     static final int PATH_PRIORITY = 210;
     static final int PROBE_PRIORITY = 90;
 
@@ -97,5 +110,19 @@ public record NodeDefaults(
 
     SortedSet<String> localDevices() {
         return new TreeSet<>(List.of(ownDevice, bridge));
+    }
+
+    NodeDefaults besideCalico() {
+        return new NodeDefaults(
+                relayDevice,
+                directDevice,
+                BESIDE_CALICO,
+                bridge,
+                controlPort,
+                gatewayPort,
+                clusterPort,
+                apiPort,
+                ipv6,
+                inCloud);
     }
 }

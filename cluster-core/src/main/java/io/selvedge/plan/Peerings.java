@@ -65,7 +65,10 @@ final class Peerings {
         if (node.equals(carrier)) {
             return Peering.CONNECTOR;
         }
-        if (node.equals(self) || isConnector(node)) {
+        if (node.equals(self)
+                || isConnector(node)
+                || isOfAnotherCni(self)
+                || isOfAnotherCni(node)) {
             return null;
         }
         for (var name : own.communities()) {
@@ -91,5 +94,11 @@ final class Peerings {
         return grant != null
                 && grant.payload().isConnector()
                 && settings.connectors().containsKey(node);
+    }
+
+    /** The packets of its pods go by the connector, whatever Community names it. */
+    private boolean isOfAnotherCni(Subject node) {
+        var grant = view.grant(node);
+        return grant != null && settings.cloud().attaches(grant.payload());
     }
 }

@@ -27,7 +27,8 @@ public record Plan(
         SortedMap<String, Planned<Conflist>> cni,
         SortedMap<String, Planned<IpsecResource>> relay,
         SortedMap<String, Planned<IpsecResource>> direct,
-        SortedMap<Subject, PeerPlan> peers) {
+        SortedMap<Subject, PeerPlan> peers,
+        CloudPlan cloud) {
     /** The version of the planning rules; both ends of a pair use the lower one. */
     public static final int PLANNER_VERSION = 1;
 
@@ -38,6 +39,15 @@ public record Plan(
         relay = Collections.unmodifiableSortedMap(relay);
         direct = Collections.unmodifiableSortedMap(direct);
         peers = Collections.unmodifiableSortedMap(peers);
+    }
+
+    /** With the same tunnels. */
+    Plan with(
+            SortedMap<String, Planned<IpResource>> otherIp,
+            SortedMap<String, Planned<FilterResource>> otherFilter,
+            CloudPlan otherCloud) {
+        return new Plan(
+                self, ownAddress, otherIp, otherFilter, cni, relay, direct, peers, otherCloud);
     }
 
     /** Resources by key; where two rules plan the same, the first rule gives the reason. */

@@ -35,6 +35,7 @@ final class PrefixPairs {
     private SortedMap<String, Planned<FilterResource>> filter = new TreeMap<>();
     private @Nullable NodeBaseline ground;
     private boolean relays;
+    private boolean beside;
 
     PrefixPairs(Subject self) {
         this.self = self;
@@ -50,9 +51,13 @@ final class PrefixPairs {
         ground = null;
     }
 
-    void update(View view, NodeGrant own, NodeBaseline ground, Changes changes) {
+    /**
+     * @param beside whether another CNI attaches the pods, which are then in no pair
+     */
+    void update(View view, NodeGrant own, boolean beside, NodeBaseline ground, Changes changes) {
         changes.grants().forEach(this::note);
-        boolean anew = own.isConnector() != relays;
+        boolean anew = own.isConnector() != relays || beside != this.beside;
+        this.beside = beside;
         relays = own.isConnector();
         var touched = anew ? new TreeSet<>(view.grants().keySet()) : touched(changes);
         if (touched.isEmpty() && ground.equals(this.ground)) {
@@ -66,7 +71,7 @@ final class PrefixPairs {
             next.keySet().removeAll(this.ground.filter().keySet());
         }
         next.putAll(ground.filter());
-        new Allowance(self, view, relays, touched, next).allow(cloud);
+        new Allowance(self, view, relays, touched, next).allow(beside ? Set.of() : cloud);
         filter = next;
         this.ground = ground;
     }

@@ -4,11 +4,13 @@ package io.selvedge.plan;
 
 import io.selvedge.fabric.trust.View;
 import io.selvedge.fabric.trust.View.Believed;
+import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.PeerPlan.Daemon;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +32,9 @@ public final class StandingPlan {
     private @Nullable Parts parts;
     private @Nullable Plan plan;
 
+    /** With what the {@link CloudPlanner} adds. */
+    private @Nullable Plan joined;
+
     public StandingPlan(Subject self, NodeDefaults defaults) {
         this.self = self;
         this.defaults = defaults;
@@ -47,6 +52,7 @@ public final class StandingPlan {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality") // Parts are replaced when they change.
     private Plan planned(View view) {
         var settings = served(view.settings());
         if (settings == null) {
@@ -59,7 +65,8 @@ public final class StandingPlan {
                     new TreeMap<>(),
                     new TreeMap<>(),
                     new TreeMap<>(),
-                    new TreeMap<>());
+                    new TreeMap<>(),
+                    CloudPlan.NONE);
         }
         var own = granted(view.grant(self));
         if (own == null || !defaults.serves(own.payload().fabricAddress().asCidr())) {
@@ -69,8 +76,22 @@ public final class StandingPlan {
         var ground = groundOf(settings, own);
         var changes = known.learn(view);
         peers.update(view, settings, own, changes);
-        pairs.update(view, own.payload(), ground, changes);
-        return take(own, ground);
+        pairs.update(
+                view,
+                own.payload(),
+                settings.payload().cloud().attaches(own.payload()),
+                ground,
+                changes);
+        var before = parts;
+        var bare = take(own, ground);
+        if (settings.payload().cloud().equals(CloudNetwork.NONE)) {
+            return bare;
+        }
+        if (joined == null || parts != before || !changes.grants().isEmpty()) {
+            var next = new CloudPlanner(bare, view, settings, own.payload(), defaults).plan();
+            joined = next.equals(joined) ? joined : next;
+        }
+        return Objects.requireNonNull(joined);
     }
 
     private @Nullable Believed<FabricSettings> served(@Nullable Believed<FabricSettings> believed) {
@@ -86,7 +107,8 @@ public final class StandingPlan {
                         says.fabricCidr(),
                         says.connectors(),
                         says.mtu(),
-                        says.lanKey()),
+                        says.lanKey(),
+                        says.cloud()),
                 believed.record());
     }
 
@@ -109,7 +131,8 @@ public final class StandingPlan {
                         says.backbone(),
                         says.recordKey(),
                         says.ikeKey(),
-                        says.possession()),
+                        says.possession(),
+                        says.access()),
                 believed.record());
     }
 
@@ -156,7 +179,16 @@ public final class StandingPlan {
         }
 
         Plan plan(Subject self, IpAddress address) {
-            return new Plan(self, address, ground.ip(), filter, ground.cni(), relay, direct, peers);
+            return new Plan(
+                    self,
+                    address,
+                    ground.ip(),
+                    filter,
+                    ground.cni(),
+                    relay,
+                    direct,
+                    peers,
+                    CloudPlan.NONE);
         }
     }
 
@@ -169,7 +201,8 @@ public final class StandingPlan {
                 ground.cni(),
                 new TreeMap<>(),
                 new TreeMap<>(),
-                new TreeMap<>());
+                new TreeMap<>(),
+                CloudPlan.NONE);
     }
 
     private void forget() {
@@ -181,5 +214,6 @@ public final class StandingPlan {
         ground = null;
         parts = null;
         plan = null;
+        joined = null;
     }
 }

@@ -14,7 +14,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.SortedSet;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -41,7 +40,10 @@ record TunnelPlanner(Believed<FabricSettings> settings, NodeDefaults defaults) {
         var fabric = settings.payload();
         boolean initiator =
                 !(here.says().isConnector() && fabric.connectors().containsKey(here.node()));
-        var all = new TreeSet<>(fabric.clusterCidrs());
+        var node = initiator ? here : there;
+        boolean controlAlone = fabric.cloud().attaches(node.says());
+        var its = controlAlone ? node.address() : node.prefixes();
+        var all = new TreeSet<Cidr>(controlAlone ? List.of() : fabric.clusterCidrs());
         all.add(fabric.fabricCidr());
         List<IpAddress> addresses =
                 initiator ? fabric.connectors().getOrDefault(there.node(), List.of()) : List.of();
@@ -51,15 +53,16 @@ record TunnelPlanner(Believed<FabricSettings> settings, NodeDefaults defaults) {
                         there,
                         addresses,
                         initiator,
-                        initiator ? here.prefixes() : all,
-                        initiator ? all : there.prefixes());
+                        initiator ? its : all,
+                        initiator ? all : its);
         var records = List.of(settings.record(), here.grant().record(), there.grant().record());
         return peer(
                 bond.kind(),
+                here,
                 there,
                 Via.DIRECT,
                 connection,
-                routes(here, initiator ? all : there.prefixes(), defaults.relayDevice()),
+                routes(here, initiator ? all : its, defaults.relayDevice()),
                 new Reason(bond.rule(), records));
     }
 
@@ -77,13 +80,14 @@ record TunnelPlanner(Believed<FabricSettings> settings, NodeDefaults defaults) {
         if (path == null) {
             var rule = bond.rule() + "; no direct way known, so by relay";
             var reason = new Reason(rule, List.copyOf(records));
-            return peer(bond.kind(), there, Via.RELAY, null, List.of(), reason);
+            return peer(bond.kind(), here, there, Via.RELAY, null, List.of(), reason);
         }
         boolean initiator = path.initiator().equals(here.node());
         var addresses = initiator ? path.addresses() : List.<IpAddress>of();
         records.addAll(path.reason().records());
         return peer(
                 bond.kind(),
+                here,
                 there,
                 path.via(),
                 connection(here, there, addresses, initiator, local, remote),
@@ -118,8 +122,9 @@ record TunnelPlanner(Believed<FabricSettings> settings, NodeDefaults defaults) {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    private static PeerPlan peer(
+    private PeerPlan peer(
             Kind kind,
+            TunnelEnd here,
             TunnelEnd there,
             Via via,
             @Nullable Connection connection,
@@ -130,22 +135,13 @@ record TunnelPlanner(Believed<FabricSettings> settings, NodeDefaults defaults) {
                 there.says().name(),
                 kind,
                 there.says().fabricAddress(),
-                kind == Kind.BACKBONE ? List.of() : podsOf(there),
+                kind == Kind.BACKBONE || here.says().isClosedTo(there.says())
+                        ? List.of()
+                        : settings.payload().cloud().probes(there.says()),
                 via,
                 connection,
                 routes,
                 reason);
-    }
-
-    private static List<IpAddress> podsOf(TunnelEnd there) {
-        var byFamily = new TreeMap<Boolean, IpAddress>();
-        for (var cidr : there.says().podCidrs()) {
-            var probe = cidr.probe();
-            if (probe != null) {
-                byFamily.putIfAbsent(probe.isV6(), probe);
-            }
-        }
-        return List.copyOf(byFamily.values());
     }
 
     private List<PathRoute> routes(TunnelEnd here, SortedSet<Cidr> remote, String device) {

@@ -5,6 +5,9 @@ package io.selvedge.wire;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import io.selvedge.model.Bytes;
+import io.selvedge.model.CloudAccess;
+import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
@@ -77,6 +80,12 @@ final class PayloadCodec {
                         .setFabricCidr(WireFields.cidr(settings.fabricCidr()))
                         .setMtu(settings.mtu())
                         .setLanKey(WireFields.string(settings.lanKey()));
+        var cloud = settings.cloud();
+        proto.setCloudCni(cloud.cni() == Cni.SELVEDGE ? "" : cloud.cni().toString())
+                .addAllCloudPods(WireFields.cidrs(cloud.pods()));
+        cloud.hosts()
+                .forEach((node, gateway) ->
+                        proto.addAllCloudHosts(WireFields.addresses(List.of(node, gateway))));
         settings.connectors()
                 .forEach((node, addresses) ->
                         proto.addConnectors(
@@ -101,7 +110,29 @@ final class PayloadCodec {
                 WireFields.cidr("settings.fabric_cidr", proto.getFabricCidr()),
                 connectors(proto.getConnectorsList()),
                 WireFields.number("settings.mtu", proto.getMtu(), MTU_MIN, 0xffff),
-                lanKey);
+                lanKey,
+                cloud(proto));
+    }
+
+    private static CloudNetwork cloud(FabricSettingsProto proto) throws MalformedRecord {
+        var pairs = WireFields.addresses("settings.cloud_hosts", proto.getCloudHostsList());
+        var hosts = new TreeMap<IpAddress, IpAddress>();
+        for (int i = 0; i < pairs.size(); i += 2) {
+            if (i + 1 == pairs.size() || pairs.get(i).isV6() != pairs.get(i + 1).isV6()) {
+                throw new MalformedRecord(
+                        "settings.cloud_hosts", "has no gateway for " + pairs.get(i));
+            }
+            hosts.put(pairs.get(i), pairs.get(i + 1));
+        }
+        var cni =
+                switch (proto.getCloudCni()) {
+                    case "" -> Cni.SELVEDGE;
+                    case "flannel" -> Cni.FLANNEL;
+                    // Also what newer versions know: beside Calico a node touches least.
+                    default -> Cni.CALICO;
+                };
+        return new CloudNetwork(
+                cni, WireFields.cidrs("settings.cloud_pods", proto.getCloudPodsList()), hosts);
     }
 
     private static SortedMap<Subject, List<IpAddress>> connectors(List<ConnectorProto> protos)
@@ -134,6 +165,8 @@ final class PayloadCodec {
                 .setRecordKey(WireFields.string(grant.recordKey().bytes()))
                 .setIkeKey(WireFields.string(grant.ikeKey().spki()))
                 .setPossession(WireFields.string(grant.possession()))
+                .setCloudDenied(grant.access().denied())
+                .addAllNodeAddresses(WireFields.addresses(List.copyOf(grant.access().addresses())))
                 .build();
     }
 
@@ -152,7 +185,13 @@ final class PayloadCodec {
                 new RecordKey(WireFields.bytes("grant.record_key", proto.getRecordKey(), 32)),
                 WireFields.checked(
                         "grant.ike_key", () -> new IkeKey(WireFields.bytes(proto.getIkeKey()))),
-                possession(proto));
+                possession(proto),
+                new CloudAccess(
+                        proto.getCloudDenied(),
+                        WireFields.set(
+                                "grant.node_addresses",
+                                proto.getNodeAddressesList(),
+                                WireFields::address)));
     }
 
     private static Bytes possession(NodeGrantProto proto) throws MalformedRecord {

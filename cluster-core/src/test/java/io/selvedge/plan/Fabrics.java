@@ -30,7 +30,8 @@ import java.util.TreeSet;
 public final class Fabrics {
     public static final RecordKey AUTHORITY = key(255);
     public static final NodeDefaults DEFAULTS =
-            new NodeDefaults("ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 0, true);
+            new NodeDefaults(
+                    "ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 0, true, false);
 
     private final List<Statement> statements = new ArrayList<>();
     private final Map<String, SortedSet<Integer>> communities = new TreeMap<>();
@@ -61,6 +62,7 @@ public final class Fabrics {
     public static IkeKey ikeKey(int number) {
         var bytes = new byte[91];
         bytes[90] = (byte) number;
+        bytes[89] = (byte) (number >> 8);
         return new IkeKey(Bytes.of(bytes));
     }
 
@@ -188,7 +190,7 @@ public final class Fabrics {
         statements.add(statement(subject, writer, scope, payload, ++sequence));
     }
 
-    private static Statement statement(
+    static Statement statement(
             Subject subject, RecordKey writer, Scope scope, Payload payload, long sequence) {
         return new Statement(
                 new Header(payload.type(), subject, writer, scope, new Version(1, sequence)),

@@ -40,7 +40,8 @@ class InstallableProperties {
             List.of(Cidr.parse("100.71.0.0/16"), Cidr.parse("fd71::/64"));
 
     private static final NodeDefaults WITHOUT_IPV6 =
-            new NodeDefaults("ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 0, false);
+            new NodeDefaults(
+                    "ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 0, false, false);
 
     /** By node, from which cluster CIDRs it has pods. */
     @Provide

@@ -5,6 +5,7 @@ package io.selvedge.wire;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cause;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudAccess;
 import io.selvedge.model.Hlc;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
@@ -162,7 +163,8 @@ final class WireExamples {
                 new TreeSet<>(backbone),
                 RecordKey.ofHex("11".repeat(32)),
                 IkeKey.ofHex("22".repeat(91)),
-                possession);
+                possession,
+                CloudAccess.PODS);
     }
 
     private static Payload community() {

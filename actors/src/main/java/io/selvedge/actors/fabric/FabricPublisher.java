@@ -7,6 +7,8 @@ import io.selvedge.actors.fabric.FabricEvent.Published;
 import io.selvedge.actors.fabric.FabricState.Founded;
 import io.selvedge.actors.publication.Publication;
 import io.selvedge.fabric.record.Signer;
+import io.selvedge.model.Bytes;
+import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.FabricSettings;
@@ -14,6 +16,7 @@ import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -59,7 +62,9 @@ final class FabricPublisher {
                 intent.serviceCidrs(),
                 state.holdings().fabricCidr(),
                 connectors(state, intent),
-                MTU);
+                MTU,
+                Bytes.EMPTY,
+                Objects.requireNonNullElse(intent.cloud(), CloudNetwork.NONE));
     }
 
     private static SortedMap<Subject, List<IpAddress>> connectors(

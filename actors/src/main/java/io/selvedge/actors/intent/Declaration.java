@@ -3,6 +3,7 @@
 package io.selvedge.actors.intent;
 
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Intent.PodPool;
 import io.selvedge.model.IpAddress;
@@ -54,8 +55,28 @@ public sealed interface Declaration {
             NodeIntent node,
             SourcePlace place,
             List<Located<Cidr>> podCidrs,
-            List<Located<String>> publicHosts)
+            List<Located<String>> publicHosts,
+            Marks marks)
             implements Declaration {
+
+        /**
+         * Flannel goes by what Kubernetes gives a node. Calico pays no heed to that; of its own,
+         * one address is the node's.
+         */
+        List<Located<Cidr>> podCidrsUnder(Cni cni) {
+            if (cni == Cni.FLANNEL && !marks.given().isEmpty()) {
+                return marks.given().stream().map(each -> new Located<>(each, place)).toList();
+            }
+            if (cni != Cni.CALICO || (isEdge() && marks.subnets())) {
+                return podCidrs;
+            }
+            return isEdge()
+                    ? List.of()
+                    : marks.tunnels().stream()
+                            .map(each -> new Located<>(each.asCidr(), place))
+                            .toList();
+        }
+
         boolean isEdge() {
             return node.roles().contains(Role.EDGE);
         }
@@ -67,13 +88,30 @@ public sealed interface Declaration {
 
         @Override
         public Object content() {
-            return Arrays.asList(node, values(publicHosts));
+            return Arrays.asList(node, values(publicHosts), marks);
         }
 
         @Override
         public Stream<String> hosts() {
             return publicHosts.stream().map(Located::value);
         }
+    }
+
+    /**
+     * What a node says that counts beside another CNI only.
+     *
+     * @param authority whether it is to be more than a cloud agent
+     * @param subnets whether its pod CIDRs are those of FabEdge's annotation
+     * @param given by Kubernetes, where that annotation stands in their place
+     * @param tunnels the addresses of its ends of Calico's overlay
+     */
+    record Marks(boolean authority, boolean subnets, List<Cidr> given, List<IpAddress> tunnels) {
+        public static final Marks NONE = new Marks(false, false, List.of(), List.of());
+    }
+
+    /** Where the addresses of nodes may lie by which pods of the other side reach them. */
+    record NodeCidrs(List<Cidr> cloud, List<Cidr> edges) {
+        public static final NodeCidrs NONE = new NodeCidrs(List.of(), List.of());
     }
 
     record OfCommunity(String name, SourcePlace place, List<Located<String>> members)
@@ -96,7 +134,9 @@ public sealed interface Declaration {
             List<Located<Cidr>> serviceCidrs,
             List<Located<PodPool>> podPools,
             @Nullable Located<Cidr> fabricCidr,
-            List<Connector> connectors)
+            List<Connector> connectors,
+            Cni cni,
+            NodeCidrs nodeCidrs)
             implements Declaration {
         @Override
         public String title() {
@@ -115,6 +155,8 @@ public sealed interface Declaration {
                     values(clusterCidrs),
                     values(serviceCidrs),
                     values(podPools),
+                    cni,
+                    nodeCidrs,
                     fabricCidr == null ? null : fabricCidr.value(),
                     connectors.stream().map(Connector::content).collect(Collectors.toSet()));
         }

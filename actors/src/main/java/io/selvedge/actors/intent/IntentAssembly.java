@@ -9,6 +9,7 @@ import io.selvedge.actors.intent.Declaration.OfFabric;
 import io.selvedge.actors.intent.Declaration.OfNode;
 import io.selvedge.actors.intent.Declaration.OfService;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.CommunityIntent;
 import io.selvedge.model.Intent.FabricIntent;
@@ -72,7 +73,7 @@ public final class IntentAssembly {
         } while (objects.refusals() > before);
         return fabric == null
                 ? new IntentReading.Refused(objects.errors())
-                : assembly.reading(fabric);
+                : assembly.reading(fabric, read);
     }
 
     private void check(OfFabric fabric) {
@@ -179,7 +180,7 @@ public final class IntentAssembly {
     }
 
     /** What counts by now; the references to what does not are left out, and said. */
-    private IntentReading reading(OfFabric fabric) {
+    private IntentReading reading(OfFabric fabric, Declared.Whole read) {
         var connectors = new TreeMap<String, List<IpAddress>>();
         for (var connector : fabric.connectors()) {
             var name = connector.node().value();
@@ -194,9 +195,15 @@ public final class IntentAssembly {
         }
         var calico = new CalicoBlocks(objects);
         calico.sayMisfits(fabric);
+        var cloud = new CloudAssembly(objects, fabric, read);
         var nodes = new TreeMap<String, NodeIntent>();
         for (var node : objects.all(OfNode.class)) {
-            nodes.put(node.node().name(), intent(node, calico.of(node)));
+            nodes.put(
+                    node.node().name(),
+                    intent(
+                            node,
+                            cloud,
+                            fabric.cni() == Cni.CALICO ? new TreeSet<>() : calico.of(node)));
         }
         var communities = new TreeMap<String, CommunityIntent>();
         for (var community : objects.all(OfCommunity.class)) {
@@ -215,7 +222,8 @@ public final class IntentAssembly {
                                 values(fabric.serviceCidrs()),
                                 connectors,
                                 values(fabric.podPools()),
-                                fabric.fabricCidr() == null ? null : fabric.fabricCidr().value()),
+                                fabric.fabricCidr() == null ? null : fabric.fabricCidr().value(),
+                                cloud.network()),
                         nodes,
                         communities,
                         services),
@@ -246,19 +254,20 @@ public final class IntentAssembly {
         return services;
     }
 
-    private NodeIntent intent(OfNode declared, SortedSet<Cidr> blocks) {
+    private NodeIntent intent(OfNode declared, CloudAssembly cloud, SortedSet<Cidr> blocks) {
         sayUnresolved(declared.publicHosts());
         var node = declared.node();
         return new NodeIntent(
                 node.name(),
                 node.uid(),
-                node.roles(),
+                cloud.roles(declared),
                 node.site(),
                 node.zone(),
                 node.region(),
-                node.podCidrs(),
+                cloud.podCidrs(declared),
                 addresses(node.publicAddresses(), declared.publicHosts()),
-                blocks);
+                blocks,
+                cloud.access(declared));
     }
 
     private SortedSet<String> members(

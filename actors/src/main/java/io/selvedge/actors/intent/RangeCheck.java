@@ -8,6 +8,7 @@ import io.selvedge.actors.intent.Declaration.OfNode;
 import io.selvedge.actors.intent.Declaration.OfPool;
 import io.selvedge.actors.intent.Declaration.OfServiceCidr;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.Intent.PodPool;
 import java.util.List;
 import java.util.stream.Stream;
@@ -75,8 +76,9 @@ final class RangeCheck {
         var taken = new OverlapIndex(objects);
         for (var node : objects.all(OfNode.class)) {
             var misfits = room.misfits(node);
-            if (!node.isEdge() && node.podCidrs().isEmpty()) {
-                checkWithoutPods(node, calico.isThere() ? List.of() : misfits);
+            if (!node.isEdge() && node.podCidrsUnder(fabric.cni()).isEmpty()) {
+                checkWithoutPods(
+                        node, calico.isThere() || fabric.cni() == Cni.CALICO ? List.of() : misfits);
             } else if (!misfits.isEmpty()
                     && objects.canFallBack(fabric)
                     && objects.isAsBefore(node)) {
@@ -84,7 +86,7 @@ final class RangeCheck {
                 return;
             } else {
                 misfits.forEach(error -> objects.refuse(node, error));
-                node.podCidrs().forEach(cidr -> taken.claim(node, cidr));
+                node.podCidrsUnder(fabric.cni()).forEach(cidr -> taken.claim(node, cidr));
             }
         }
         calico.checkEdges(taken);

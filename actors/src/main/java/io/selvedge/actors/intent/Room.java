@@ -5,9 +5,11 @@ package io.selvedge.actors.intent;
 import io.selvedge.actors.intent.Declaration.OfFabric;
 import io.selvedge.actors.intent.Declaration.OfNode;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.IpAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The prefixes of a Fabric, and whether those of its nodes lie in them. */
@@ -29,6 +31,22 @@ record Room(OfFabric fabric) {
             seen.add(cidr);
         }
         addFaultsOfPools(faults);
+        if (fabric.cni() == Cni.CALICO && fabric.podPools().isEmpty()) {
+            faults.add(
+                    fabric.place()
+                            .error(
+                                    "beside Calico, edges have their pod CIDRs from spec.podPools, and there is none",
+                                    "add one that overlaps no IPPool"));
+        }
+        Stream.concat(fabric.nodeCidrs().cloud().stream(), fabric.nodeCidrs().edges().stream())
+                .filter(nodes -> all.stream().anyMatch(other -> other.value().overlaps(nodes)))
+                .forEach(nodes ->
+                        faults.add(
+                                fabric.place()
+                                        .error(
+                                                nodes
+                                                        + " of spec.nodeCIDRs has addresses of pods, services or the fabric",
+                                                "name no more than where the nodes are")));
         return faults;
     }
 
@@ -48,8 +66,9 @@ record Room(OfFabric fabric) {
 
     /** Why there is none for a node's pods. */
     List<ManifestError> misfits(OfNode node) {
+        var podCidrs = node.podCidrsUnder(fabric.cni());
         boolean isGivenSome = !fabric.podPools().isEmpty() && node.isEdge();
-        if (node.podCidrs().isEmpty() && !isGivenSome) {
+        if (podCidrs.isEmpty() && !isGivenSome) {
             return List.of(
                     node.place()
                             .error(
@@ -58,10 +77,20 @@ record Room(OfFabric fabric) {
                                             + " Kubernetes does; edges get theirs from"
                                             + " spec.podPools of the Fabric where it has some"));
         }
-        return node.podCidrs().stream()
-                .filter(cidr -> !holds(cidr.value()))
-                .map(this::outside)
-                .toList();
+        if (fabric.cni() == Cni.CALICO && node.isEdge()) {
+            return podCidrs.stream()
+                    .filter(cidr ->
+                            fabric.podPools().stream()
+                                    .noneMatch(pool -> pool.value().cidr().contains(cidr.value())))
+                    .map(cidr ->
+                            cidr.place()
+                                    .error(
+                                            cidr.value()
+                                                    + " lies in none of the Fabric's podPools, and all else is Calico's",
+                                            "remove the annotation, and the edge is given one"))
+                    .toList();
+        }
+        return podCidrs.stream().filter(cidr -> !holds(cidr.value())).map(this::outside).toList();
     }
 
     /** Whether a service can be reached by this address. */

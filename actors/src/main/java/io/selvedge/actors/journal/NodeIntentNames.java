@@ -6,6 +6,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudAccess;
 import java.util.SortedSet;
 
 /** What few nodes are is only in their events. */
@@ -13,4 +14,7 @@ interface NodeIntentNames {
     @JsonInclude(JsonInclude.Include.NON_EMPTY)
     @JsonSetter(nulls = Nulls.AS_EMPTY)
     SortedSet<Cidr> blocks();
+
+    @JsonInclude(JsonInclude.Include.NON_NULL)
+    CloudAccess access();
 }

@@ -68,7 +68,7 @@ final class GrantPublisher {
         if (wanted.spec().node().ofCalico()) {
             // Its plan would put a bridge on addresses that running pods have.
             step.warn(
-                    "node %s is granted nothing new, as its pods are Calico's; run Selvedge on a machine that Calico is kept off"
+                    "node %s is granted nothing new, as its pods are Calico's; give the Fabric spec.cloudCNI: calico"
                             .formatted(name));
             keep(wanted, edition);
             return;
@@ -137,6 +137,7 @@ final class GrantPublisher {
                 spec.backbone(),
                 keys.recordKey(),
                 keys.ikeKey(),
-                possession);
+                possession,
+                node.cloudAccess());
     }
 }

@@ -17,6 +17,7 @@ import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.fabric.record.Statement;
 import io.selvedge.fabric.trust.View;
+import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.Header;
 import io.selvedge.model.Limits;
 import io.selvedge.model.Payload.FabricSettings;
@@ -246,7 +247,8 @@ class BackupProperties {
                 says.fabricCidr(),
                 granted,
                 says.mtu(),
-                says.lanKey());
+                says.lanKey(),
+                CloudNetwork.NONE);
     }
 
     private static SortedSet<RecordKey> revoked(View view) {

@@ -8,6 +8,7 @@ import io.selvedge.actors.authority.AuthorityEvent.AddressAllocated;
 import io.selvedge.actors.authority.AuthorityEvent.NodeNamed;
 import io.selvedge.actors.authority.AuthorityState.Founded;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudAccess;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.IpAddress;
@@ -200,7 +201,8 @@ final class ReferencePublisher {
                 backbone,
                 keys.recordKey(),
                 keys.ikeKey(),
-                keys.possession());
+                keys.possession(),
+                CloudAccess.PODS);
     }
 
     private Map<String, SortedSet<String>> communitiesByNode() {

@@ -261,7 +261,7 @@ public final class FabricNode {
         var grant = view.grant(node);
         return grant == null
                 ? new Gossip.Nearness("", false)
-                : new Gossip.Nearness(grant.payload().site(), !grant.payload().isEdge());
+                : new Gossip.Nearness(grant.payload().site(), grant.payload().hasAuthority());
     }
 
     /** Says where this node is, when that may be news: the underlay or the view is another one. */
@@ -386,7 +386,7 @@ public final class FabricNode {
         if (grant == null) {
             return null;
         }
-        return grant.payload().isEdge() ? Quota.NODE : Quota.CONNECTOR;
+        return grant.payload().hasAuthority() ? Quota.CONNECTOR : Quota.NODE;
     }
 
     /** Dead, or to be taken later. */

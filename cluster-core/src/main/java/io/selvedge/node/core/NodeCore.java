@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -55,6 +56,7 @@ public final class NodeCore {
     private @Nullable View view;
     private @Nullable IpAddress bound;
     private boolean unplanned;
+    private Set<IpAddress> silent = Set.of();
     private HostNetwork underlay = HostNetwork.UNKNOWN;
     private SortedMap<Cidr, Cidr> overlapping = new TreeMap<>();
     private SortedSet<Subject> near = new TreeSet<>();
@@ -91,6 +93,12 @@ public final class NodeCore {
         switch (input) {
             case NodeInput.Believed(var view) -> believe(view);
             case NodeInput.Surrounded(var now) -> surround(now);
+            case NodeInput.ConnectorSilent(var addresses) -> {
+                silent = addresses;
+                if (view != null) {
+                    plan(view);
+                }
+            }
             case NodeInput.MachineHolds(var plan) -> hold(plan);
             case NodeInput.MachineHoldsPart(var plan) -> {
                 if (machine.holdsPart(plan)) {
@@ -130,7 +138,8 @@ public final class NodeCore {
 
     private void plan(View believed) {
         try {
-            var plan = underlay.sparedBy(planner.apply(believed), believed);
+            var plan =
+                    underlay.routed(underlay.sparedBy(planner.apply(believed), believed), silent);
             var overlaps = underlay.overlaps(believed);
             if (!overlaps.equals(overlapping)) {
                 overlapping = overlaps;

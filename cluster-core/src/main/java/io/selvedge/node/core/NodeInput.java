@@ -11,6 +11,7 @@ import io.selvedge.plan.HostNetwork;
 import io.selvedge.plan.Plan;
 import java.util.Collection;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 
 /** What happened on a node that may lead to something else on it. */
@@ -41,6 +42,13 @@ public sealed interface NodeInput {
 
     /** The largest packet that passes to a peer was found; 0 when the device's own does. */
     record PathLimited(IpAddress peer, int mtu) implements NodeInput {}
+
+    /** Which addresses of {@link io.selvedge.plan.CloudPlan#connector} answer no more. */
+    record ConnectorSilent(Set<IpAddress> addresses) implements NodeInput {
+        public ConnectorSilent {
+            addresses = Set.copyOf(addresses);
+        }
+    }
 
     /** The paths of a plan were looked at, and what was to be done for them was done. */
     record PathsSeen(Plan plan, Observed observed, SortedMap<String, PeerPath> paths)

@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.fabric.gossip.Statements;
 import io.selvedge.model.Bytes;
+import io.selvedge.model.CloudAccess;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Version;
 import io.selvedge.pki.IkeKeys;
@@ -102,7 +103,8 @@ class PossessionTest {
                         like.backbone(),
                         edge.key(),
                         ike.ikeKey(),
-                        possession);
+                        possession,
+                        CloudAccess.PODS);
         return by.sign(node(2), Statements.scope(2), new Version(1, 1), grant);
     }
 
@@ -120,6 +122,7 @@ class PossessionTest {
                 like.backbone(),
                 like.recordKey(),
                 like.ikeKey(),
-                possession);
+                possession,
+                CloudAccess.PODS);
     }
 }

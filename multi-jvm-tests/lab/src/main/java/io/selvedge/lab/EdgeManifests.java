@@ -93,7 +93,9 @@ record EdgeManifests(FolderSnapshot.Whole files, Intent intent) {
                 new NodeIntent(edge, "", roles, site, "", "", pods, List.copyOf(publicAddresses));
         var cidrs = pods.stream().map(cidr -> new Located<>(cidr, place)).toList();
         var put = new TreeMap<>(change.put());
-        put.put(place.file(), text(List.of(new OfNode(node, place, cidrs, List.of()))));
+        put.put(
+                place.file(),
+                text(List.of(new OfNode(node, place, cidrs, List.of(), Declaration.Marks.NONE))));
         return new FolderChange(put, change.removed());
     }
 
@@ -101,7 +103,7 @@ record EdgeManifests(FolderSnapshot.Whole files, Intent intent) {
     FolderChange without(String node) {
         return edited(declared ->
                 switch (declared) {
-                    case OfNode(var gone, _, _, _) when gone.name().equals(node) -> null;
+                    case OfNode(var gone, _, _, _, _) when gone.name().equals(node) -> null;
                     case OfCommunity community -> left(community, member(node));
                     default -> declared;
                 });

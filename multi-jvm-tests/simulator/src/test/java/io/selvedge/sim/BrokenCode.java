@@ -149,7 +149,8 @@ final class BrokenCode {
                             plan.cni(),
                             plan.relay(),
                             plan.direct(),
-                            plan.peers());
+                            plan.peers(),
+                            plan.cloud());
                 };
     }
 
@@ -214,6 +215,7 @@ final class BrokenCode {
                 plan.cni(),
                 plan.relay(),
                 plan.direct(),
-                plan.peers());
+                plan.peers(),
+                plan.cloud());
     }
 }

@@ -15,7 +15,6 @@ import io.selvedge.enrolment.TokenAdmission;
 import io.selvedge.enrolment.TokenSettings;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
-import io.selvedge.model.IpAddress;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
@@ -191,20 +190,7 @@ final class InviteCommand implements Callable<Integer> {
     }
 
     private List<String> reachable(String self, NodeEnrolment enrolment) throws IOException {
-        var hosts = addresses;
-        if (hosts.isEmpty()) {
-            var intent = enrolment.standing();
-            var declared = intent.nodes().get(self);
-            var known =
-                    intent.fabric()
-                            .connectors()
-                            .getOrDefault(
-                                    self,
-                                    declared == null
-                                            ? List.<IpAddress>of()
-                                            : declared.publicAddresses());
-            hosts = known.stream().map(Inviting::host).toList();
-        }
+        var hosts = addresses.isEmpty() ? Inviting.hosts(self, enrolment.standing()) : addresses;
         if (hosts.isEmpty()) {
             throw new CommandException(
                     ExitCode.USAGE,

@@ -13,8 +13,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who may join by a token: the edge that Kubernetes says it is bound to, while that very Node is
- * wanted.
+ * Who may join by a token: the edge or cloud agent that Kubernetes says it is bound to, while that
+ * very Node is wanted.
  *
  * @param wanted the intent that counts now; null before there is any
  */
@@ -50,7 +50,7 @@ public record TokenAdmission(
                             .formatted(token.node()));
         }
 
-        if (!node.roles().contains(Role.EDGE)) {
+        if (node.roles().contains(Role.CLOUD)) {
             throw new JoinRefused(
                     "%s is no edge, and cloud nodes join by invitation alone: label it %s, or do 'selvedge invite %1$s'"
                             .formatted(node.name(), NodeManifest.EDGE));

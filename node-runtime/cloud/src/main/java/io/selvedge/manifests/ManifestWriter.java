@@ -17,6 +17,9 @@ import io.selvedge.actors.intent.Declaration.OfServiceCidr;
 import io.selvedge.actors.intent.Declaration.ServicePod;
 import io.selvedge.actors.intent.IntentAssembly;
 import io.selvedge.actors.intent.Located;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudAccess;
+import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.ServiceSpec.Distribution;
 import io.selvedge.model.Payload.ServiceSpec.Port;
@@ -102,23 +105,65 @@ public final class ManifestWriter {
         if (node.roles().contains(Role.CONNECTOR)) {
             labels.put(IntentAssembly.CONNECTOR_LABEL, "");
         }
+        if (declared.marks().authority()) {
+            labels.put(NodeManifest.AUTHORITY, "");
+        }
+        if (node.cloudAccess().denied()) {
+            labels.put(CloudAccess.LABEL, "false");
+        }
         putUnlessEmpty(labels, NodeManifest.SITE, node.site());
         putUnlessEmpty(labels, NodeManifest.ZONE, node.zone());
         putUnlessEmpty(labels, NodeManifest.REGION, node.region());
-        var addresses = String.join(",", addresses(node.publicAddresses(), declared.publicHosts()));
+
         var metadata = new TreeMap<String, Object>();
         metadata.put("name", node.name());
         putUnlessEmpty(metadata, "uid", node.uid());
         metadata.put("labels", labels);
-        if (!addresses.isEmpty()) {
-            metadata.put("annotations", Map.of(NodeManifest.PUBLIC_ADDRESSES, addresses));
+        var annotations = annotations(declared);
+        if (!annotations.isEmpty()) {
+            metadata.put("annotations", annotations);
         }
-        var podCidrs = texts(declared.podCidrs());
-        return object(
-                "v1",
-                "Node",
-                metadata,
-                podCidrs.isEmpty() ? Map.of() : Map.of("podCIDRs", podCidrs));
+        var podCidrs =
+                declared.marks().subnets()
+                        ? declared.marks().given().stream().map(Cidr::toString).toList()
+                        : texts(declared.podCidrs());
+        var object =
+                object(
+                        "v1",
+                        "Node",
+                        metadata,
+                        podCidrs.isEmpty() ? Map.of() : Map.of("podCIDRs", podCidrs));
+        var internal =
+                node.cloudAccess().addresses().stream()
+                        .map(each ->
+                                new TreeMap<>(
+                                        Map.of(
+                                                "type",
+                                                NodeManifest.INTERNAL,
+                                                "address",
+                                                each.toString())))
+                        .toList();
+        if (!internal.isEmpty()) {
+            object.put("status", Map.of("addresses", internal));
+        }
+        return object;
+    }
+
+    private static Map<String, String> annotations(OfNode declared) {
+        var annotations = new TreeMap<String, String>();
+        putUnlessEmpty(
+                annotations,
+                NodeManifest.PUBLIC_ADDRESSES,
+                String.join(
+                        ",", addresses(declared.node().publicAddresses(), declared.publicHosts())));
+        if (declared.marks().subnets()) {
+            annotations.put(NodeManifest.SUBNETS, String.join(",", texts(declared.podCidrs())));
+        }
+        for (var tunnel : declared.marks().tunnels()) {
+            annotations.put(
+                    tunnel.isV6() ? NodeManifest.VXLAN_V6 : NodeManifest.VXLAN, tunnel.toString());
+        }
+        return annotations;
     }
 
     private static void putUnlessEmpty(Map<String, ? super String> map, String key, String value) {
@@ -142,6 +187,20 @@ public final class ManifestWriter {
             pools.add(fields);
         }
         spec.put("podPools", pools);
+        if (fabric.cni() != Cni.SELVEDGE) {
+            spec.put("cloudCNI", fabric.cni().toString());
+        }
+        var nodes = fabric.nodeCidrs();
+        if (!nodes.cloud().isEmpty()) {
+            spec.put(
+                    "nodeCIDRs",
+                    new TreeMap<>(
+                            Map.of(
+                                    "cloud",
+                                    nodes.cloud().stream().map(Cidr::toString).toList(),
+                                    "edges",
+                                    nodes.edges().stream().map(Cidr::toString).toList())));
+        }
         spec.put(
                 "connectors", fabric.connectors().stream().map(ManifestWriter::connector).toList());
         return object("selvedge.io/v1alpha1", "Fabric", Map.of("name", fabric.cluster()), spec);

@@ -7,15 +7,20 @@ import io.selvedge.actors.intent.IntentAssembly;
 import io.selvedge.actors.intent.Located;
 import io.selvedge.actors.intent.ManifestError;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudAccess;
 import io.selvedge.model.Intent.NodeIntent;
+import io.selvedge.model.IpAddress;
 import io.selvedge.model.Misspelled;
 import io.selvedge.model.Role;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,10 +32,24 @@ public final class NodeManifest {
     private static final String ROLE = "node-role.kubernetes.io/";
 
     public static final String EDGE = ROLE + "edge";
+
+    /** Of a node that holds the authority beside another CNI, and is no connector. */
+    public static final String AUTHORITY = ROLE + "selvedge-authority";
+
+    /**
+     * Of a cloud agent that may join by its token. An edge has no label either when its kubelet
+     * first comes.
+     */
+    public static final String CLOUD_AGENT = ROLE + "cloud-agent";
+
+    static final String VXLAN = "projectcalico.org/IPv4VXLANTunnelAddr";
+    static final String VXLAN_V6 = "projectcalico.org/IPv6VXLANTunnelAddr";
+    private static final String IPIP = "projectcalico.org/IPv4IPIPTunnelAddr";
+    static final String INTERNAL = "InternalIP";
     static final String SITE = "selvedge.io/site";
     static final String ZONE = "topology.kubernetes.io/zone";
     static final String REGION = "topology.kubernetes.io/region";
-    static final String SUBNETS = "fabedge.io/subnets";
+    public static final String SUBNETS = "fabedge.io/subnets";
     static final String PUBLIC_ADDRESSES = "fabedge.io/node-public-addresses";
 
     private NodeManifest() {}
@@ -55,8 +74,59 @@ public final class NodeManifest {
                         label(labels, ZONE),
                         label(labels, REGION),
                         values(podCidrs),
-                        publicAddresses.addresses());
-        return new Declaration.OfNode(node, nameField.place(), podCidrs, publicAddresses.hosts());
+                        publicAddresses.addresses(),
+                        new TreeSet<>(),
+                        new CloudAccess(
+                                isDenied(labels.get(CloudAccess.LABEL)),
+                                new TreeSet<>(internalAddresses(document.find("status")))));
+        var tunnels =
+                Stream.of(VXLAN, IPIP, VXLAN_V6)
+                        .flatMap(key -> Stream.ofNullable(annotations.get(key)))
+                        .map(Located::value)
+                        .toList();
+        boolean annotated = subnets != null && !podCidrs.isEmpty();
+        var marks =
+                new Declaration.Marks(
+                        labels.containsKey(AUTHORITY),
+                        annotated,
+                        annotated
+                                ? List.copyOf(values(podCidrs(document.find("spec"))))
+                                : List.of(),
+                        firstOfEachFamily(tunnels));
+        return new Declaration.OfNode(
+                node, nameField.place(), podCidrs, publicAddresses.hosts(), marks);
+    }
+
+    /** Whoever sets the label at all, and not to true, did not mean to leave it open. */
+    private static boolean isDenied(@Nullable Located<String> label) {
+        return label != null && !label.value().equals("true");
+    }
+
+    private static List<IpAddress> internalAddresses(@Nullable YamlField status)
+            throws ManifestFault {
+        var addresses = status == null ? null : status.find("addresses");
+        var texts = new ArrayList<String>();
+        for (var item : addresses == null ? List.<YamlField>of() : addresses.items()) {
+            var type = item.find("type");
+            var address = item.find("address");
+            if (type != null && address != null && type.text().equals(INTERNAL)) {
+                texts.add(address.text());
+            }
+        }
+        return firstOfEachFamily(texts);
+    }
+
+    private static List<IpAddress> firstOfEachFamily(List<String> texts) {
+        var byFamily = new TreeMap<Boolean, IpAddress>();
+        for (var text : texts) {
+            try {
+                var address = IpAddress.parse(text);
+                byFamily.putIfAbsent(address.isV6(), address);
+            } catch (IllegalArgumentException none) {
+                // Other programs write these, and no node is refused for what they do.
+            }
+        }
+        return List.copyOf(byFamily.values());
     }
 
     private static String uid(YamlField metadata) throws ManifestFault {

@@ -7,6 +7,7 @@ import io.selvedge.actors.intent.Declaration.Connector;
 import io.selvedge.actors.intent.Located;
 import io.selvedge.actors.intent.ManifestError;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.Intent.PodPool;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -94,6 +95,9 @@ final class OwnManifests {
                                         "serviceCIDRs",
                                         "fabricCIDR",
                                         "podPools",
+                                        "cloudCNI",
+                                        "nodeCIDRs",
+                                        "workloads",
                                         "connectors"));
         var clusterCidrs = spec.get("clusterCIDRs", "clusterCIDRs: [10.244.0.0/16]");
         var serviceCidrs = spec.get("serviceCIDRs", "serviceCIDRs: [10.96.0.0/16]");
@@ -116,7 +120,37 @@ final class OwnManifests {
                 Literals.cidrs(serviceCidrs),
                 pools,
                 fabricCidr(spec.find("fabricCIDR")),
-                connectors);
+                connectors,
+                cni(spec.find("cloudCNI")),
+                nodeCidrs(spec.find("nodeCIDRs")));
+    }
+
+    private static Cni cni(@Nullable YamlField field) throws ManifestFault {
+        if (field == null) {
+            return Cni.SELVEDGE;
+        }
+        return switch (field.text()) {
+            case "flannel" -> Cni.FLANNEL;
+            case "calico" -> Cni.CALICO;
+            default ->
+                    throw field.fault(
+                            "'%s' is none that Selvedge runs beside".formatted(field.text()),
+                            "write flannel (also for k3s) or calico");
+        };
+    }
+
+    private static Declaration.NodeCidrs nodeCidrs(@Nullable YamlField field) throws ManifestFault {
+        if (field == null) {
+            return Declaration.NodeCidrs.NONE;
+        }
+        var cloud = field.only(Set.of("cloud", "edges")).get("cloud", "cloud: [10.0.0.0/24]");
+        notEmpty(cloud);
+        var edges = field.find("edges");
+        return new Declaration.NodeCidrs(ranges(cloud), edges == null ? List.of() : ranges(edges));
+    }
+
+    private static List<Cidr> ranges(YamlField list) throws ManifestFault {
+        return Literals.cidrs(list).stream().map(Located::value).toList();
     }
 
     static Declaration lab(YamlField document) throws ManifestFault {

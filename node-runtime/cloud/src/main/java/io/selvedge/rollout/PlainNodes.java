@@ -36,7 +36,7 @@ final class PlainNodes {
     private static SortedSet<String> names(Collection<NodeIntent> nodes) {
         var names = new TreeSet<String>();
         nodes.stream()
-                .filter(node -> node.roles().contains(Role.CLOUD))
+                .filter(node -> !node.roles().contains(Role.EDGE))
                 .filter(node -> !node.roles().contains(Role.CONNECTOR))
                 .forEach(node -> names.add(node.name()));
         return names;

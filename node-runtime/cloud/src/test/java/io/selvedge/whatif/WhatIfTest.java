@@ -48,7 +48,8 @@ class WhatIfTest {
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final String CLUSTER = "beijing";
     private static final NodeDefaults MACHINE =
-            new NodeDefaults("ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 0, true);
+            new NodeDefaults(
+                    "ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 0, true, false);
 
     private final RecordSigner root = signer();
     private final RecordSigner signer = signer();

@@ -44,6 +44,8 @@ public record NodeProgram(Path dist) {
         command.add("@" + file("node.jvmoptions"));
         if (cloud) {
             command.add("@" + file("cloud.jvmoptions"));
+        } else if (!node.grant().isEdge()) {
+            command.add("-Xmx256m"); // A cloud agent holds the records of all nodes.
         }
         var archive = dist.resolve(cloud ? "cloud.jsa" : "node.jsa");
         if (Files.exists(archive)) {

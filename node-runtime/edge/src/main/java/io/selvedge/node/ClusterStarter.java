@@ -149,7 +149,7 @@ final class ClusterStarter implements AutoCloseable {
         running.update(
                 view.grants().values().stream()
                         .map(grant -> grant.payload())
-                        .filter(grant -> !grant.isEdge())
+                        .filter(NodeGrant::hasAuthority)
                         .map(NodeGrant::fabricAddress)
                         .toList());
     }

@@ -203,6 +203,15 @@ final class Inquiry {
         }
         var begin = name(decided, from);
         var end = name(decided, to);
+        var far = grant(decided, to);
+        // An edge knows the cloud's other nodes as what lies behind its connector.
+        var asked =
+                grant(decided, from).isEdge()
+                                && !far.isEdge()
+                                && !far.isConnector()
+                                && isCloud(decided, self)
+                        ? connector(decided).orElse(to)
+                        : to;
         Function<String, Explained> silent =
                 why -> new Explained(begin, end, List.of(), begin + " " + why);
         return !to.equals(self) && !isCloud(decided, self)
@@ -211,9 +220,14 @@ final class Inquiry {
                 : others.ask(
                         decided,
                         from,
-                        WAY + " " + to,
+                        WAY + " " + asked,
                         told -> Explained.of(begin, end, told),
                         silent);
+    }
+
+    private static Optional<Subject> connector(Decided decided) {
+        return Optional.ofNullable(decided.view().settings())
+                .flatMap(settings -> settings.payload().connectors().keySet().stream().findFirst());
     }
 
     private Explained own(Decided decided, String to) {

@@ -11,6 +11,7 @@ import io.selvedge.driver.ip.PathRouteDriver;
 import io.selvedge.driver.ip.ProbeNamespace;
 import io.selvedge.driver.nft.BootFilter;
 import io.selvedge.driver.nft.BootFilterDriver;
+import io.selvedge.driver.nft.HostRulesDriver;
 import io.selvedge.driver.nft.NftDriver;
 import io.selvedge.driver.nft.PacketTrace;
 import io.selvedge.driver.nft.Unanswered;
@@ -82,6 +83,7 @@ public final class Installation {
             clear(new PathRouteDriver(host));
             clear(new IpDriver(host, new TreeSet<>(), new TreeSet<>(), probe));
             removeBridge(host, settings.cniBridge());
+            clear(new HostRulesDriver(host, settings.dataDir()));
             clear(new BootFilterDriver(settings.dataDir()));
             clear(new NftDriver(host, settings.dataDir()));
             for (var table : List.of(PacketTrace.TABLE, Unanswered.TABLE)) {

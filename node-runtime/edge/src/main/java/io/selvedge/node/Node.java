@@ -17,6 +17,8 @@ import io.selvedge.driver.ip.PodEcho;
 import io.selvedge.driver.ip.ProbeNamespace;
 import io.selvedge.driver.nft.BootFilter;
 import io.selvedge.driver.nft.BootFilterDriver;
+import io.selvedge.driver.nft.HostRules;
+import io.selvedge.driver.nft.HostRulesDriver;
 import io.selvedge.driver.nft.NftDriver;
 import io.selvedge.driver.nft.Unanswered;
 import io.selvedge.fabric.trust.View;
@@ -281,6 +283,11 @@ public final class Node implements AutoCloseable {
                             new BootFilterDriver(settings.dataDir()),
                             BootFilter::of));
             parts.add(Part.opening("cni", cni, Plan::cni));
+            parts.add(
+                    Part.opening(
+                            "hosts",
+                            new HostRulesDriver(commands, settings.dataDir()),
+                            HostRules::of));
             Runnable doubt = () -> core.accept(new NodeInput.MachineDoubted());
             kernel.onChange(doubt);
             kernel.onForeignRule(alertness::raise);
@@ -333,14 +340,18 @@ public final class Node implements AutoCloseable {
                     new HealthActor.Parts(
                             host,
                             new ProbeNamespace(host, settings.probeNamespace()).inside(),
-                            (where, source, listener) ->
+                            (where, source, near, listener) ->
                                     new FpingProber(
                                             where,
                                             source,
                                             0,
-                                            Use.HEALTH,
+                                            near ? Use.NEAR : Use.HEALTH,
                                             probes.counting(Use.HEALTH, listener),
-                                            alertness),
+                                            near
+                                                    ? new Alertness(
+                                                            () -> System.nanoTime() / 1_000_000,
+                                                            () -> false)
+                                                    : alertness),
                             IkeKnocker::new,
                             kernel::onForeignRule,
                             this::onUnanswered,

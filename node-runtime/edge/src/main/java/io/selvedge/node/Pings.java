@@ -3,6 +3,8 @@
 package io.selvedge.node;
 
 import io.selvedge.explain.Explainer;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
 import io.selvedge.node.Inquiry.Problem;
@@ -11,7 +13,6 @@ import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -87,16 +88,23 @@ record Pings(OtherNodes others, Inquiry.Pods pods, Meant meant) {
     /** What this node tells who has it ask. */
     Map<String, Object> echo(Decided decided, String to, String count) {
         var own = Inquiry.grant(decided, decided.plan().self());
-        if (!count.matches("[1-9]\\d?") || Explainer.find(decided.view(), to) == null) {
+        var address = Explainer.address(to);
+        if (!count.matches("[1-9]\\d?")
+                || address == null
+                || (Explainer.find(decided.view(), to) == null
+                        && cloud(decided).pods().stream()
+                                .noneMatch(pods -> pods.contains(address)))) {
             return Map.of(
                     PROBLEM,
                     "%s knows nobody at %s: the two nodes share no Community"
                             .formatted(own.name(), to));
         }
         try {
-            var source = own.podCidrs().isEmpty() ? own.fabricAddress() : null;
-            return Map.of(
-                    MILLISECONDS, pods.echo(source, IpAddress.parse(to), Integer.parseInt(count)));
+            var source =
+                    own.podCidrs().isEmpty() || cloud(decided).attaches(own)
+                            ? Cidr.gatewayFor(address, own.podCidrs()).orElse(own.fabricAddress())
+                            : null;
+            return Map.of(MILLISECONDS, pods.echo(source, address, Integer.parseInt(count)));
         } catch (IOException failed) {
             return Map.of(PROBLEM, own.name() + " cannot ask: " + failed.getMessage());
         }
@@ -123,11 +131,14 @@ record Pings(OtherNodes others, Inquiry.Pods pods, Meant meant) {
     private static IpAddress target(Decided decided, Subject from, Subject to) {
         var there = Inquiry.grant(decided, to);
         var here = Inquiry.grant(decided, from).podCidrs();
-        return there.podCidrs().stream()
-                .filter(cidr -> here.stream().anyMatch(own -> own.isV6() == cidr.isV6()))
-                .map(cidr -> cidr.probe())
-                .filter(Objects::nonNull)
+        return cloud(decided).probes(there).stream()
+                .filter(probe -> here.stream().anyMatch(own -> own.isV6() == probe.isV6()))
                 .findFirst()
                 .orElse(there.fabricAddress());
+    }
+
+    private static CloudNetwork cloud(Decided decided) {
+        var settings = decided.view().settings();
+        return settings == null ? CloudNetwork.NONE : settings.payload().cloud();
     }
 }

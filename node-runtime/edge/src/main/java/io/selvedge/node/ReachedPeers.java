@@ -27,7 +27,7 @@ record ReachedPeers(StatusBoard board) implements InReach {
         var tunnels = board.tunnels().health();
         return decided.view().grants().values().stream()
                 .map(grant -> grant.payload())
-                .filter(grant -> grant.isEdge() && answers(tunnels.get(grant.name())))
+                .filter(grant -> !grant.hasAuthority() && answers(tunnels.get(grant.name())))
                 .map(NodeGrant::fabricAddress)
                 .toList();
     }

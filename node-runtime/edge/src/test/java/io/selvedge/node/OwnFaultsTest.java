@@ -12,7 +12,8 @@ import org.junit.jupiter.api.Test;
 
 class OwnFaultsTest {
     private static final NodeDefaults WITHOUT_IPV6 =
-            new NodeDefaults("ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 0, false);
+            new NodeDefaults(
+                    "ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 0, false, false);
 
     @Test
     void aMachineWithoutIpv6SaysThatItHasNoPlaceInAFabricOfIt() {

@@ -62,6 +62,8 @@ public record KernelTables(
                 case FilterResource.OwnPods _,
                         FilterResource.Services _,
                         FilterResource.Underlay _,
+                        FilterResource.CloudPods _,
+                        FilterResource.OpenEdge _,
                         FilterResource.Lan _ -> {}
             }
         }

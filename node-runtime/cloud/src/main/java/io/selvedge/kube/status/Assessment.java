@@ -6,16 +6,21 @@ import io.selvedge.actors.intent.ManifestError;
 import io.selvedge.kube.status.AskedNodes.Told;
 import io.selvedge.kube.status.Finding.Truth;
 import io.selvedge.kube.status.Finding.TunnelCount;
+import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.CommunityIntent;
+import io.selvedge.model.Role;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -199,6 +204,7 @@ record Assessment(ClusterIntent wanted, Set<String> places, @Nullable AskedNodes
                         }
                     }
                 });
+        missed.addAll(missedBehindConnector(ends, intent, asked));
         var telling = new TreeSet<String>();
         for (var end : ends) {
             var told = asked.nodes().get(end);
@@ -276,5 +282,36 @@ record Assessment(ClusterIntent wanted, Set<String> places, @Nullable AskedNodes
         return names.size() <= NAMED
                 ? first
                 : first + " and %d more".formatted(names.size() - NAMED);
+    }
+
+    /**
+     * A member whose pods are another CNI's reaches edges by the connector, and has no tunnel to
+     * them.
+     */
+    private static List<Pair> missedBehindConnector(
+            Set<String> ends, Intent intent, AskedNodes asked) {
+        var cloud = intent.fabric().cloud();
+        if (cloud == null || cloud.cni() == Cni.SELVEDGE) {
+            return List.of();
+        }
+        Predicate<String> isCut =
+                end ->
+                        Stream.ofNullable(asked.nodes().get(end))
+                                .anyMatch(told ->
+                                        !Collections.disjoint(
+                                                told.silent(),
+                                                intent.fabric().connectors().keySet()));
+        var members =
+                ends.stream().flatMap(end -> Stream.ofNullable(intent.nodes().get(end))).toList();
+        return members.stream()
+                .filter(node -> !node.roles().contains(Role.EDGE))
+                .flatMap(node ->
+                        members.stream()
+                                .filter(edge ->
+                                        edge.roles().contains(Role.EDGE)
+                                                && (isCut.test(node.name())
+                                                        || isCut.test(edge.name())))
+                                .map(edge -> Pair.of(node.name(), edge.name())))
+                .toList();
     }
 }

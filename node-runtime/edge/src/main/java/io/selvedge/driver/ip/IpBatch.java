@@ -54,8 +54,22 @@ record IpBatch(
                         Comparator.comparingInt(IpBatch::rank)
                                 .reversed()
                                 .thenComparing(IpResource::key))
-                .forEach(batch::remove);
+                .forEach(resource -> {
+                    if (resource instanceof IpResource.PodBridge(var name, _) && makesRoom(diff)) {
+                        batch.first.add("link set dev " + name + " alias \"\"");
+                    } else {
+                        batch.remove(resource);
+                    }
+                });
         return batch;
+    }
+
+    /** Whether the pods are another CNI's from now on, which keeps their bridge as it is. */
+    private static boolean makesRoom(Diff<IpResource> diff) {
+        return diff.add().stream()
+                .anyMatch(each ->
+                        each.resource() instanceof IpResource.RuleToTable rule
+                                && rule.table() == NodeDefaults.EDGE_TABLE);
     }
 
     private static int rank(IpResource resource) {
@@ -71,7 +85,7 @@ record IpBatch(
                     IpResource.AnswerRule _,
                     IpResource.ProbeStop _ ->
                     4;
-            case IpResource.PathRoute _, IpResource.ProbeRoute _ -> 5;
+            case IpResource.PathRoute _, IpResource.ProbeRoute _, IpResource.EdgeRoute _ -> 5;
             case IpResource.Forwarder _, IpResource.Sysctl _ -> 6;
         };
     }
@@ -125,6 +139,7 @@ record IpBatch(
             case IpResource.ProbeStop(var from, var priority) ->
                     rules(from.isV6())
                             .add("rule add " + rule(probes(from) + "unreachable", priority));
+            case IpResource.EdgeRoute route -> last.add("route replace " + edgeRoute(route));
             case IpResource.PathRoute route -> first.add("route replace " + pathRoute(route));
             case IpResource.ProbeRoute route -> first.add("route replace " + probeRoute(route));
             case IpResource.Forwarder(var device) ->
@@ -159,6 +174,7 @@ record IpBatch(
             case IpResource.ProbeStop(var from, var priority) ->
                     rules(from.isV6())
                             .add("rule del " + rule(probes(from) + "unreachable", priority));
+            case IpResource.EdgeRoute route -> last.add("route del " + edgeRoute(route));
             case IpResource.PathRoute route -> last.add("route del " + pathRoute(route));
             case IpResource.ProbeRoute route -> last.add("route del " + probeRoute(route));
             // A setting always has some value: another one replaces it, nothing removes it.
@@ -187,6 +203,15 @@ record IpBatch(
                         PROTOCOL,
                         NodeDefaults.PATH_TABLE,
                         route.mtu() == 0 ? "" : " mtu " + route.mtu());
+    }
+
+    private static String edgeRoute(IpResource.EdgeRoute route) {
+        var hop = route.hop();
+        var way =
+                hop == null
+                        ? "unreachable " + route.to()
+                        : route.to() + " " + hop.words() + " onlink";
+        return way + " proto " + PROTOCOL + " table " + NodeDefaults.EDGE_TABLE;
     }
 
     private static String probeRoute(IpResource.ProbeRoute route) {

@@ -40,6 +40,9 @@ public final class IpDriver implements Driver<IpResource> {
 
     private static final String FORWARDING_V6 = "net.ipv6.conf.all.forwarding=";
 
+    /** Lines of a batch that an error repeats. */
+    private static final int TOLD_MAX = 20;
+
     private final Commands commands;
     private final SortedSet<String> sysctls;
     private final SortedSet<String> forwarders;
@@ -74,7 +77,9 @@ public final class IpDriver implements Driver<IpResource> {
         IpListing.devices(links).forEach(found::add);
         IpListing.podBridges(links).forEach(found::add);
         IpListing.probePods(links).forEach(found::add);
-        IpListing.routes(IpListing.objects(seen.get(1))).forEach(found::add);
+        var routes = IpListing.objects(seen.get(1));
+        IpListing.routes(routes).forEach(found::add);
+        IpListing.edgeRoutes(routes).forEach(found::add);
         IpListing.rules(IpListing.objects(seen.get(2)), false).forEach(found::add);
         if (IpListing.isV6Known()) {
             IpListing.rules(list("-6", "-d", "rule", "show"), true).forEach(found::add);
@@ -142,11 +147,17 @@ public final class IpDriver implements Driver<IpResource> {
                 : List.of();
     }
 
-    /** A bridge that is brought to other addresses is not taken away besides. */
+    /** A bridge with other addresses, or a route with another hop, is not taken away besides. */
     private static Diff<IpResource> withoutReplaced(Diff<IpResource> diff) {
         var remove = new TreeSet<>(diff.remove());
         if (diff.add().stream().anyMatch(each -> each.resource() instanceof IpResource.PodBridge)) {
             remove.removeIf(key -> IpKeys.parse(key) instanceof IpResource.PodBridge);
+        }
+        for (var planned : diff.add()) {
+            if (planned.resource() instanceof IpResource.EdgeRoute(var to, _)) {
+                // Invariant: '!' follows ' '.
+                remove.subSet("edge " + to + " ", "edge " + to + "!").clear();
+            }
         }
         return new Diff<>(remove, diff.add());
     }
@@ -187,7 +198,9 @@ public final class IpDriver implements Driver<IpResource> {
                     "%s (of: %s); if something of another owner is in the way, remove it"
                             .formatted(
                                     commands.failed(command, output).getMessage(),
-                                    String.join(" | ", lines)));
+                                    String.join(
+                                            " | ",
+                                            lines.subList(0, Math.min(lines.size(), TOLD_MAX)))));
         }
     }
 

@@ -42,6 +42,15 @@ final class IpKeys {
                     case "probed" ->
                             new IpResource.ProbeRoute(
                                     IpAddress.parse(word[1]), word[3], IpAddress.parse(word[5]));
+                    case "edge" ->
+                            new IpResource.EdgeRoute(
+                                    Cidr.parse(word[1]),
+                                    word.length == 3
+                                            ? null
+                                            : new IpResource.Hop(
+                                                    IpAddress.parse(word[3]),
+                                                    word[5],
+                                                    IpAddress.parse(word[7])));
                     case "unreachable" -> new IpResource.Unreachable(Cidr.parse(word[1]));
                     case "route" -> new IpResource.DeviceRoute(Cidr.parse(word[1]), word[3]);
                     case "forwarding" -> new IpResource.Forwarder(word[2]);

@@ -146,6 +146,25 @@ final class IpListing {
                 });
     }
 
+    /** From the same. One that has lost its source counts as one to nowhere, and so is replaced. */
+    static Stream<IpResource> edgeRoutes(List<Map<String, Object>> routes) {
+        return routes.stream()
+                .filter(route -> text(route, "table").equals("" + NodeDefaults.EDGE_TABLE))
+                .map(route ->
+                        new IpResource.EdgeRoute(
+                                cidr(text(route, "dst"), null, route.containsKey("pref")),
+                                hop(route)));
+    }
+
+    private static IpResource.@Nullable Hop hop(Map<String, Object> route) {
+        return route.containsKey("gateway") && route.containsKey("prefsrc")
+                ? new IpResource.Hop(
+                        IpAddress.parse(text(route, "gateway")),
+                        text(route, "dev"),
+                        IpAddress.parse(text(route, "prefsrc")))
+                : null;
+    }
+
     /** From {@code ip -j -d rule show}, of one family. */
     static Stream<IpResource> rules(List<Map<String, Object>> rules, boolean v6) {
         return rules.stream()

@@ -196,7 +196,7 @@ public final class KernelMonitor implements AutoCloseable {
         var table = event.table();
         switch (event.kind()) {
             case RULED -> hear(!table.startsWith(FILTER), table.equals(FILTER));
-            case REMOVED -> hear(false, table.equals(FILTER));
+            case REMOVED -> hear(false, table.equals(FILTER) || table.equals(FILTER + "-hosts"));
             case USED_UP -> quotas.getOrDefault(table, () -> {}).run();
         }
     }

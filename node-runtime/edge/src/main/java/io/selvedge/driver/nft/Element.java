@@ -23,6 +23,8 @@ record Element(FilterSet set, Box box) implements Comparable<Element> {
             case FilterResource.Cluster(var cidr) -> single(FilterSet.CLUSTER, cidr);
             case FilterResource.Fabric(var cidr) -> single(FilterSet.FABRIC, cidr);
             case FilterResource.Underlay(var cidr) -> single(FilterSet.UNDERLAY, cidr);
+            case FilterResource.CloudPods(var cidr) -> single(FilterSet.CLOUD, cidr);
+            case FilterResource.OpenEdge(var cidr) -> single(FilterSet.OPEN, cidr);
             case FilterResource.Lan(var cidr) -> single(FilterSet.LAN, cidr);
             case FilterResource.Services(var cidr) -> single(FilterSet.SERVICES, cidr);
         };

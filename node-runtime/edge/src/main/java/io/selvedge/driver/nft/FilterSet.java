@@ -50,6 +50,18 @@ enum FilterSet {
         FilterResource resource(List<Cidr> sides) {
             return new FilterResource.Lan(sides.getFirst());
         }
+    },
+    CLOUD(7, 1) {
+        @Override
+        FilterResource resource(List<Cidr> sides) {
+            return new FilterResource.CloudPods(sides.getFirst());
+        }
+    },
+    OPEN(8, 1) {
+        @Override
+        FilterResource resource(List<Cidr> sides) {
+            return new FilterResource.OpenEdge(sides.getFirst());
+        }
     };
 
     /** Its number in the set of covered elements. */

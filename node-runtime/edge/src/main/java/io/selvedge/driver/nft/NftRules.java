@@ -46,6 +46,7 @@ final class NftRules {
     static String render(FilterResource.Skeleton skeleton) {
         var rules = new NftRules(skeleton);
         rules.near();
+        rules.host();
         rules.strangers();
         rules.floods();
         rules.hooks();
@@ -78,6 +79,7 @@ final class NftRules {
                 "iifname != " + inside + " jump near",
                 "udp dport { %d, %d } jump floods"
                         .formatted(skeleton.controlPort(), skeleton.gatewayPort()),
+                "ct status dnat jump host",
                 "jump judge");
         var output = new ArrayList<>(List.of("oifname \"lo\" accept"));
         if (!skeleton.localDevices().isEmpty()) {
@@ -86,11 +88,18 @@ final class NftRules {
             output.add("oifname " + local + " ip6 daddr ff02::/16 accept");
         }
         output.add("oifname != " + inside + " jump near");
+        output.add("ct status dnat jump host");
+        families("IP daddr @openN " + unprotected("saddr") + " accept", output);
         output.add("jump judge");
         chain(
                 "output",
                 "type filter hook output priority filter; policy accept;",
                 output.toArray(String[]::new));
+    }
+
+    /** What came for the gateway and was given to the host's own address is judged as it came. */
+    private void host() {
+        chain("host", "", family("ct original IP saddr . ct original IP daddr @pairsN accept"));
     }
 
     /** The host's own network, where its addresses are among the protected ones. */
@@ -109,6 +118,8 @@ final class NftRules {
                 "icmpv6 type { nd-router-solicit, nd-router-advert, nd-neighbor-solicit,"
                         + " nd-neighbor-advert } ip6 hoplimit 255 accept");
         families("IP saddr . IP daddr @pairsN accept", lines);
+        families("IP saddr @cloudN IP daddr @openN accept", lines);
+        families("IP saddr @openN IP daddr @cloudN accept", lines);
         families("IP daddr @servicesN counter name \"service_dropped\" drop", lines);
         families("IP saddr @fabricN IP daddr @fabricN jump fabric", lines);
         lines.add(
@@ -121,7 +132,10 @@ final class NftRules {
         var answer = "IP daddr @ownN " + unprotected("saddr");
         families(answer + " ct state established,related accept", lines);
         families(answer + " ct status dnat accept", lines);
+        families("IP daddr @openN " + unprotected("saddr") + " ct status dnat accept", lines);
+        families("IP saddr @openN " + unprotected("daddr") + " ct status dnat accept", lines);
         touching("goto strangers", lines);
+        lines.add("iifname " + names(skeleton.tunnelDevices()) + " goto strangers");
         chain("judge", "", lines.toArray(String[]::new));
     }
 
@@ -193,6 +207,7 @@ final class NftRules {
             lines.add("iifname " + local + " goto spoof_local");
         }
         lines.add("jump near");
+        families("IP saddr @cloudN IP daddr @openN fib saddr . iif oif exists accept", lines);
         touching("counter name \"spoof_dropped\" drop", lines);
         chain("spoof_tunnel", "", family("IP saddr @ownN counter name \"spoof_dropped\" drop"));
         var locals = new ArrayList<String>();

@@ -385,7 +385,7 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
 
     private List<Subject> cloud() {
         return node.view().grants().entrySet().stream()
-                .filter(grant -> !grant.getValue().payload().isEdge())
+                .filter(grant -> grant.getValue().payload().hasAuthority())
                 .map(grant -> grant.getKey())
                 .toList();
     }

@@ -16,7 +16,9 @@ import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** The addresses of this machine, without those on devices that Selvedge made. */
@@ -56,10 +58,11 @@ final class UnderlayAddresses {
      * VPN do; one address alone is none.
      */
     HostNetwork prefixes() throws IOException {
-        var prefixes = onLink(Files.readAllLines(ROUTES), ownDevices);
-        if (Files.exists(ROUTES_IPV6)) {
-            prefixes.addAll(onLinkOfIpv6(Files.readAllLines(ROUTES_IPV6), ownDevices));
-        }
+        var routes = Files.readAllLines(ROUTES);
+        var routesOfIpv6 =
+                Files.exists(ROUTES_IPV6) ? Files.readAllLines(ROUTES_IPV6) : List.<String>of();
+        var prefixes = onLink(routes, ownDevices);
+        prefixes.addAll(onLinkOfIpv6(routesOfIpv6, ownDevices));
         for (var device : NetworkInterface.networkInterfaces().toList()) {
             if (device.isUp() && !device.isLoopback() && !ownDevices.contains(device.getName())) {
                 for (var each : device.getInterfaceAddresses()) {
@@ -71,7 +74,38 @@ final class UnderlayAddresses {
                 }
             }
         }
-        return new HostNetwork(prefixes);
+        return new HostNetwork(prefixes, routers(routes, routesOfIpv6));
+    }
+
+    /** Of several routes to a prefix, the kernel lists the best first. */
+    static SortedMap<Cidr, HostNetwork.Router> routers(
+            List<String> routes, List<String> routesOfIpv6) {
+        var routers = new TreeMap<Cidr, HostNetwork.Router>();
+        for (var line : routes.subList(1, routes.size())) {
+            var field = line.split("\t", -1);
+            if (field.length > MASK && !field[GATEWAY].equals(NONE)) {
+                int length = Integer.bitCount(Integer.parseUnsignedInt(field[MASK], 16));
+                routers.putIfAbsent(
+                        Cidr.of(address(field[DESTINATION]), length),
+                        new HostNetwork.Router(address(field[GATEWAY]), field[0]));
+            }
+        }
+        for (var line : routesOfIpv6) {
+            var field = line.split(" +", -1);
+            if (field.length > DEVICE && field[NEXT_HOP].chars().anyMatch(digit -> digit != '0')) {
+                routers.putIfAbsent(
+                        Cidr.of(
+                                addressOfIpv6(field[0]),
+                                Integer.parseInt(field[PREFIX_LENGTH], 16)),
+                        new HostNetwork.Router(addressOfIpv6(field[NEXT_HOP]), field[DEVICE]));
+            }
+        }
+        routers.keySet().removeIf(prefix -> prefix.length() == 0);
+        return routers;
+    }
+
+    private static IpAddress addressOfIpv6(String hex) {
+        return IpAddress.of(HexFormat.of().parseHex(hex));
     }
 
     /** Those of routes to devices, without what is unreachable. */
@@ -102,7 +136,7 @@ final class UnderlayAddresses {
                     && (Integer.parseUnsignedInt(field[FLAGS], 16) & NO_WAY_OUT) == 0
                     && !ownDevices.contains(field[DEVICE])) {
                 int length = Integer.parseInt(field[PREFIX_LENGTH], 16);
-                var address = IpAddress.of(HexFormat.of().parseHex(field[0]));
+                var address = addressOfIpv6(field[0]);
                 if (length > 0 && length < address.bits() && address.isOfUseToOthers()) {
                     prefixes.add(Cidr.of(address, length));
                 }

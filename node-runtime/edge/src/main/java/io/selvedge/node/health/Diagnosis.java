@@ -88,6 +88,13 @@ final class Diagnosis {
             return silence.kind();
         }
 
+        /** Whether its tunnel is for control alone, and another CNI is to carry the probes. */
+        boolean isWithinCloud() {
+            return silence.peer().daemon() == Daemon.RELAY
+                    && silence.peer().routes().stream()
+                            .noneMatch(route -> route.to().contains(way().target()));
+        }
+
         /** Whether packets can be sent that show where they end; else a tunnel is missing. */
         boolean isOfPackets() {
             return switch (kind()) {
@@ -228,6 +235,12 @@ final class Diagnosis {
                         Step.NODE,
                         "no probe leaves %s: '%s' says why"
                                 .formatted(way.from().source(), leaving(way)));
+            }
+            if (out.device() != null && out.dropped() == null && silent.isWithinCloud()) {
+                return new Fault(
+                        Step.BEYOND,
+                        "packets to it leave by %s, as the cloud's own CNI routes them, and none comes back: see that its machine runs, and that CNI on both"
+                                .formatted(out.device()));
             }
             if (out.device() != null && !seen.tunnels().contains(out.device())) {
                 return new Fault(

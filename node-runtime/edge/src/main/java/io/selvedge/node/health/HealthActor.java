@@ -90,10 +90,13 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     /** A pod sent the first packet of a TCP connection again. */
     private record Repeated() implements Command {}
 
-    /** Opens a prober; {@code listener} may be called by any thread. */
+    /**
+     * Opens a prober, {@code near} for a cloud agent; {@code listener} may be called by any thread.
+     */
     @FunctionalInterface
     public interface Probers {
-        Prober open(Commands commands, IpAddress source, FpingProber.Listener listener);
+        Prober open(
+                Commands commands, IpAddress source, boolean near, FpingProber.Listener listener);
     }
 
     /**
@@ -136,6 +139,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private Map<String, Long> since = Map.of();
 
     private @Nullable Plan plan;
+    private @Nullable NodeInput told;
 
     private HealthActor(
             ActorContext<Command> context, TimerScheduler<Command> timers, Parts parts) {
@@ -186,6 +190,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
 
     private Behavior<Command> onKeep(Keep keep) {
         plan = keep.plan();
+        boolean near = !keep.plan().cloud().connector().isEmpty();
         var asked = new HashMap<Probe, SortedSet<IpAddress>>();
         var all = new TreeSet<IpAddress>();
         for (var peer : keep.plan().peers().values()) {
@@ -205,7 +210,13 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         asked.forEach((from, targets) ->
                 probers.computeIfAbsent(
                                 from,
-                                _ -> parts.probers().open(from.commands(), from.source(), listener))
+                                _ ->
+                                        parts.probers()
+                                                .open(
+                                                        from.commands(),
+                                                        from.source(),
+                                                        near,
+                                                        listener))
                         .watch(targets, targets));
         proofs.retain(all);
         return this;
@@ -223,6 +234,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private Behavior<Command> onAnswered(Answered answer) {
         boolean carried = proofs.of(answer.address(), now()).health() == Health.CARRIES;
         proofs.answered(answer.address(), now());
+        tellOfConnector();
         if (!carried && !timers.isTimerActive(SOON)) {
             timers.startSingleTimer(SOON, new Tick(), SOON);
         }
@@ -231,7 +243,24 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
 
     private Behavior<Command> onMissed(Missed miss) {
         proofs.missed(miss.address(), now());
+        tellOfConnector();
         return this;
+    }
+
+    private void tellOfConnector() {
+        if (plan == null || plan.cloud().connector().isEmpty()) {
+            return;
+        }
+        var silent =
+                new NodeInput.ConnectorSilent(
+                        plan.cloud().connector().stream()
+                                .filter(address ->
+                                        proofs.of(address, now()).health() == Health.DEAD)
+                                .collect(Collectors.toSet()));
+        if (!silent.equals(told)) {
+            told = silent;
+            parts.core().accept(silent);
+        }
     }
 
     private Behavior<Command> onFound(Found found) {

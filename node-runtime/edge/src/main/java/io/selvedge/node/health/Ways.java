@@ -23,6 +23,9 @@ record Ways(Commands host, Commands pod) {
     List<Way> of(Plan plan, PeerPlan peer) {
         var ways = new ArrayList<Way>();
         for (var there : peer.pods()) {
+            plan.cloud().gateways().stream()
+                    .filter(own -> own.isV6() == there.isV6())
+                    .forEach(own -> ways.add(new Way(new Probe(own, host), there)));
             ownPods(plan)
                     .filter(own -> own.isV6() == there.isV6())
                     .findFirst()

@@ -25,6 +25,9 @@ import org.slf4j.LoggerFactory;
 public final class Reconciler {
     private static final Logger LOG = LoggerFactory.getLogger(Reconciler.class);
 
+    /** Keys that a line of the log names. */
+    private static final int LOGGED_MAX = 100;
+
     private final List<Part<?>> parts;
     private final OperationLedger ledger;
     private final Faults faults;
@@ -109,7 +112,8 @@ public final class Reconciler {
                 .addKeyValue("driver", driver.name())
                 .addKeyValue("cause", cause)
                 .addKeyValue("add", keys(diff))
-                .addKeyValue("remove", diff.remove())
+                .addKeyValue("remove", diff.remove().stream().limit(LOGGED_MAX).toList())
+                .addKeyValue("operations", diff.size())
                 .log("reconcile");
         ledger.note(driver.name(), diff.size(), cause, clock.instant());
         driver.apply(diff);
@@ -123,6 +127,7 @@ public final class Reconciler {
 
     private static <R extends Resource> String keys(Diff<R> diff) {
         return diff.add().stream()
+                .limit(LOGGED_MAX)
                 .map(planned -> planned.resource().key())
                 .collect(Collectors.joining(", ", "[", "]"));
     }

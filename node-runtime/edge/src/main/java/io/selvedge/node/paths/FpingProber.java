@@ -70,7 +70,9 @@ public final class FpingProber implements Prober {
         PATH(2_000, 250),
 
         /** Whether packets of pods pass, beyond what the path's own probes show. */
-        HEALTH(15_000, 500);
+        HEALTH(15_000, 500),
+        /** The same within the cloud, where probes take no tunnel and cost next to nothing. */
+        NEAR(500, 400);
 
         private final int periodMillis;
         private final int timeoutMillis;

@@ -6,6 +6,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.node.paths.FpingProber.Listener;
 import io.selvedge.node.paths.FpingProber.Use;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
@@ -18,7 +19,7 @@ public final class ProbeCounts {
     private record Count(AtomicLong answered, AtomicLong lost) {}
 
     public ProbeCounts() {
-        for (var use : Use.values()) {
+        for (var use : List.of(Use.PATH, Use.HEALTH)) {
             counts.put(use, new Count(new AtomicLong(), new AtomicLong()));
         }
     }

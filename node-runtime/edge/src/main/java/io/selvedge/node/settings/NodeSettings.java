@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -111,7 +112,8 @@ public record NodeSettings(
                 gatewayPort,
                 clusterPort,
                 roles.contains(Role.CLOUD) ? apiPort : 0,
-                hasIpv6());
+                hasIpv6(),
+                !roles.contains(Role.EDGE));
     }
 
     private static boolean hasIpv6() {
@@ -129,7 +131,13 @@ public record NodeSettings(
 
     /** The devices that Selvedge makes: what is on them is no underlay. */
     public Set<String> ownDevices() {
-        return Set.of(ownDevice, cniBridge, NodeDefaults.RELAY_DEVICE, NodeDefaults.DIRECT_DEVICE);
+        return Set.copyOf(
+                List.of(
+                        ownDevice,
+                        cniBridge,
+                        NodeDefaults.BESIDE_CALICO,
+                        NodeDefaults.RELAY_DEVICE,
+                        NodeDefaults.DIRECT_DEVICE));
     }
 
     /** A text that must not be blank; an {@link IllegalArgumentException} names the setting. */

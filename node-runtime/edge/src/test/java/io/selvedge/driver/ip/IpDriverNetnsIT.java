@@ -50,6 +50,8 @@ class IpDriverNetnsIT extends IpContract {
             case IpResource.Address(var address, _) ->
                     node.exec("ip address del %s dev selvedge0".formatted(address.asCidr()));
             case IpResource.Unreachable _ -> node.exec("ip route del unreachable " + rest);
+            case IpResource.EdgeRoute(var to, _) ->
+                    node.exec("ip route del %s table 223".formatted(to));
             case IpResource.DeviceRoute _ -> node.exec("ip route del " + rest);
             case IpResource.RuleToMain(var to, _) ->
                     node.exec("ip %s rule del to %s".formatted(to.isV6() ? "-6" : "-4", to));

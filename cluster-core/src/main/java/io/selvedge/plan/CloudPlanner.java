@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan;
+
+import io.selvedge.fabric.trust.View;
+import io.selvedge.fabric.trust.View.Believed;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload.FabricSettings;
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.plan.FilterResource.Pair;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * Adds to a plan what joins edges with all nodes of the cloud (N2, N8). Beside another CNI only the
+ * edges' prefixes are guarded, so that nothing within the cloud ever waits for a record.
+ */
+final class CloudPlanner {
+
+    static final String RULE = "every node with the cloud";
+
+    private final Plan plan;
+    private final View view;
+    private final NodeGrant own;
+    private final CloudNetwork cloud;
+    private final NodeDefaults defaults;
+    private final Reason why;
+    private final SortedMap<String, Planned<IpResource>> ip;
+    private final SortedMap<String, Planned<FilterResource>> filter;
+
+    CloudPlanner(
+            Plan plan,
+            View view,
+            Believed<FabricSettings> settings,
+            NodeGrant own,
+            NodeDefaults defaults) {
+        this.plan = plan;
+        this.view = view;
+        this.own = own;
+        this.cloud = settings.payload().cloud();
+        this.defaults = defaults;
+        this.why = new Reason(RULE, List.of(settings.record()));
+        this.ip = new TreeMap<>(plan.ip());
+        this.filter = new TreeMap<>(plan.filter());
+    }
+
+    Plan plan() {
+        if (own.access().denied()) {
+            return plan;
+        }
+        var added = own.isEdge() ? ofEdge() : ofCloud();
+        return plan.with(ip, filter, added);
+    }
+
+    private CloudPlan ofEdge() {
+        var far = new TreeSet<>(defaults.served(cloud.pods()));
+        for (var here : own.podCidrs()) {
+            for (var there : far) {
+                if (here.isV6() == there.isV6()) {
+                    put(filter, new Pair(here, there), why);
+                    put(filter, new Pair(there, here), why);
+                }
+            }
+        }
+        connector().ifPresent(grant -> far.addAll(defaults.served(grant.podCidrs())));
+        var hosts =
+                new HostTranslation(own.podCidrs(), far, cloud.hosts(), hostsOf(own), List.of());
+        return new CloudPlan(List.of(), List.of(), new TreeSet<>(), hosts);
+    }
+
+    private CloudPlan ofCloud() {
+        var open = new TreeSet<Cidr>();
+        var others = new TreeMap<IpAddress, IpAddress>();
+        var edges =
+                view.grants().values().stream().filter(grant -> grant.payload().isEdge()).toList();
+        for (var edge : edges) {
+            if (!edge.payload().access().denied()) {
+                open.addAll(defaults.served(edge.payload().podCidrs()));
+                others.putAll(hostsOf(edge.payload()));
+            }
+        }
+        var addresses = new TreeMap<>(cloud.hosts());
+        addresses.values().retainAll(own.podCidrs().stream().map(Cidr::gateway).toList());
+        if (!cloud.attaches(own)) {
+            var hosts = new HostTranslation(own.podCidrs(), open, others, addresses, List.of());
+            return new CloudPlan(List.of(), List.of(), new TreeSet<>(), hosts);
+        }
+        edges.forEach(this::guard);
+        var pods = defaults.served(cloud.pods());
+        var gateways = cloud.probes(own);
+        var hosts = new HostTranslation(pods, open, others, addresses, gateways);
+        if (!own.isConnector()) {
+            return new CloudPlan(
+                    gateways, connector().map(cloud::probes).orElse(List.of()), open, hosts);
+        }
+        pods.forEach(cidr -> put(filter, new FilterResource.CloudPods(cidr), why));
+        open.forEach(cidr -> put(filter, new FilterResource.OpenEdge(cidr), why));
+        return new CloudPlan(gateways, List.of(), new TreeSet<>(), hosts);
+    }
+
+    private void guard(Believed<NodeGrant> edge) {
+        var closed =
+                new Reason("fail closed: edges are behind the connector", List.of(edge.record()));
+        for (var cidr : defaults.served(edge.payload().podCidrs())) {
+            put(ip, new IpResource.EdgeRoute(cidr, null), closed);
+            if (own.isConnector()) {
+                put(filter, new FilterResource.Cluster(cidr), closed);
+            }
+        }
+    }
+
+    /** Of a node that is none. */
+    private Optional<NodeGrant> connector() {
+        return plan.peers().values().stream()
+                .filter(peer -> peer.kind() == PeerPlan.Kind.CONNECTOR)
+                .findFirst()
+                .map(peer -> TunnelEnd.granted(view, peer.peer()).says());
+    }
+
+    private static SortedMap<IpAddress, IpAddress> hostsOf(NodeGrant edge) {
+        var hosts = new TreeMap<IpAddress, IpAddress>();
+        for (var address : edge.access().addresses()) {
+            Cidr.gatewayFor(address, edge.podCidrs())
+                    .ifPresent(gateway -> hosts.put(address, gateway));
+        }
+        return hosts;
+    }
+
+    private static <R extends Resource> void put(
+            SortedMap<String, Planned<R>> all, R resource, Reason why) {
+        all.putIfAbsent(resource.key(), new Planned<>(resource, why));
+    }
+}

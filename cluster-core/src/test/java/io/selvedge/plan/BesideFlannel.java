@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan;
+
+import io.selvedge.fabric.record.Statement;
+import io.selvedge.fabric.trust.View;
+import io.selvedge.model.Bytes;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudAccess;
+import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload;
+import io.selvedge.model.Role;
+import io.selvedge.model.Scope;
+import io.selvedge.model.Subject;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+
+/**
+ * The records of a fabric whose cloud is Flannel's: node 0 is the connector, 1 a cloud agent, all
+ * others are edges.
+ */
+public final class BesideFlannel {
+
+    public static final NodeDefaults DEFAULTS =
+            new NodeDefaults(
+                    "ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 0, true, true);
+
+    /** The cloud agent's. */
+    public static final HostNetwork HOST =
+            new HostNetwork(
+                    new TreeSet<>(),
+                    new TreeMap<>(
+                            Map.of(pods(0), new HostNetwork.Router(pods(0).base(), "flannel.1"))));
+
+    private BesideFlannel() {}
+
+    public static Cidr pods(int number) {
+        return Cidr.parse("10.0.0.0/8").block(24, number);
+    }
+
+    public static View view(int edges) {
+        var cloud =
+                new CloudNetwork(
+                        Cni.FLANNEL, Cidr.merged(List.of(pods(0), pods(1))), new TreeMap<>());
+        var settings =
+                new Payload.FabricSettings(
+                        "beijing",
+                        new TreeSet<>(Set.of(Cidr.parse("10.0.0.0/8"))),
+                        new TreeSet<>(Set.of(Cidr.parse("172.16.0.0/16"))),
+                        Cidr.parse("100.71.0.0/16"),
+                        new TreeMap<>(
+                                Map.of(Fabrics.subject(0), List.of(IpAddress.parse("192.0.2.1")))),
+                        1400,
+                        Bytes.EMPTY,
+                        cloud);
+        var all =
+                new ArrayList<>(
+                        List.of(
+                                Fabrics.statement(
+                                        new Subject("beijing", "fabric"),
+                                        Fabrics.AUTHORITY,
+                                        new Scope.Fabric(),
+                                        settings,
+                                        1)));
+        IntStream.range(0, edges + 2)
+                .forEach(number -> all.add(grant(number, pods(number), false, 1)));
+        return Fabrics.view(all);
+    }
+
+    /** What {@link View#update} takes after an edge was granted anew. */
+    public static Map<Scope, List<Statement>> regranted(int number, Cidr pods, boolean denied) {
+        return Map.of(
+                new Scope.OfNode(Fabrics.subject(number)), List.of(grant(number, pods, denied, 2)));
+    }
+
+    private static Statement grant(int number, Cidr pods, boolean denied, int version) {
+        var roles =
+                number == 0
+                        ? Set.of(Role.CLOUD, Role.CONNECTOR)
+                        : Set.of(number == 1 ? Role.AGENT : Role.EDGE);
+        var node = Fabrics.subject(number);
+        return Fabrics.statement(
+                node,
+                Fabrics.AUTHORITY,
+                new Scope.OfNode(node),
+                new Payload.NodeGrant(
+                        "node" + number,
+                        new TreeSet<>(roles),
+                        "site" + number,
+                        "",
+                        "",
+                        Fabrics.fabricAddress(number),
+                        new TreeSet<>(Set.of(pods)),
+                        List.of(),
+                        new TreeSet<>(),
+                        new TreeSet<>(),
+                        Fabrics.key(256 + number),
+                        Fabrics.ikeKey(number),
+                        Bytes.EMPTY,
+                        new CloudAccess(denied, new TreeSet<>())),
+                version);
+    }
+}

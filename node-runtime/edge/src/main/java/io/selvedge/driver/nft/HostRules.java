@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.nft;
+
+import io.selvedge.plan.HostTranslation;
+import io.selvedge.plan.Plan;
+import io.selvedge.plan.Planned;
+import io.selvedge.plan.Reason;
+import io.selvedge.plan.Resource;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * A {@link HostTranslation} as a table of its own. It lets nothing pass: the filter judges what it
+ * has translated.
+ *
+ * @param script one transaction for {@code nft -f}
+ */
+public record HostRules(String script) implements Resource {
+
+    static final String TABLE = "inet selvedge-hosts";
+    static final String REMOVAL = "table %s {}\ndelete table %1$s\n".formatted(TABLE);
+
+    /**
+     * Packets that would leave with a source that edges do not know: first those that kube-proxy
+     * has marked to masquerade.
+     */
+    private static final List<String> OF_NO_POD =
+            List.of(
+                    "meta mark & 0x4000 != 0 meta mark set meta mark ^ 0x4000",
+                    "IP saddr != @pods_IP fib saddr type local",
+                    "IP saddr != @pods_IP ct status dnat");
+
+    /** Those of a plan; none where nothing is translated. */
+    public static SortedMap<String, Planned<HostRules>> of(Plan plan) {
+        var hosts = plan.cloud().hosts();
+        var planned = new TreeMap<String, Planned<HostRules>>();
+        if (!hosts.isEmpty()) {
+            var rules =
+                    new HostRules(
+                            REMOVAL
+                                    + "table "
+                                    + TABLE
+                                    + " {\n"
+                                    + family(hosts, false)
+                                    + family(hosts, true)
+                                    + "}\n");
+            planned.put(
+                    rules.key(),
+                    new Planned<>(
+                            rules, new Reason("hosts are reached by their gateways", List.of())));
+        }
+        return planned;
+    }
+
+    @Override
+    public String key() {
+        return "host rules " + NftSeal.digest(script);
+    }
+
+    /**
+     * After kube-proxy has had its say on where a packet goes, and before it has on where it is
+     * from.
+     */
+    private static String family(HostTranslation hosts, boolean v6) {
+        var ip = v6 ? "ip6" : "ip";
+        var arriving = new StringBuilder();
+        hosts.own()
+                .forEach((address, gateway) -> {
+                    if (address.isV6() == v6) {
+                        arriving.append(
+                                "%s saddr @far_%1$s %1$s daddr %s meta l4proto { tcp, udp, sctp } dnat %1$s to %s;"
+                                        .formatted(ip, gateway, address));
+                    }
+                });
+        var leaving = new StringBuilder();
+        var passing = new StringBuilder();
+        for (var sender : hosts.senders()) {
+            if (sender.isV6() == v6) {
+                for (var whose : OF_NO_POD) {
+                    leaving.append(
+                            "%s daddr @far_%1$s %s snat %1$s to %s;"
+                                    .formatted(ip, whose.replace("IP", ip), sender));
+                }
+                // By a NodePort here, an edge would come to another as the cloud does.
+                passing.append(
+                        "chain passing_%s { type filter hook forward priority filter; %1$s saddr @far_%1$s %1$s daddr @far_%1$s ct status dnat drop; }"
+                                .formatted(ip));
+            }
+        }
+        return
+"""
+set pods_%1$s { type %2$s; flags interval; %3$s }
+set far_%1$s { type %2$s; flags interval; %4$s }
+map hosts_%1$s { type %2$s : %2$s; %5$s }
+chain arriving_%1$s { type nat hook prerouting priority dstnat + 5;
+  %1$s saddr @pods_%1$s dnat %1$s to %1$s daddr map @hosts_%1$s; %6$s }
+chain leaving_%1$s { type nat hook postrouting priority srcnat - 5; %7$s }
+        %8$s
+"""
+                .formatted(
+                        ip,
+                        v6 ? "ipv6_addr" : "ipv4_addr",
+                        elements(hosts.pods().stream().filter(each -> each.isV6() == v6)),
+                        elements(hosts.far().stream().filter(each -> each.isV6() == v6)),
+                        elements(
+                                hosts.others().entrySet().stream()
+                                        .filter(each -> each.getKey().isV6() == v6)
+                                        .map(each -> each.getKey() + " : " + each.getValue())),
+                        arriving,
+                        leaving,
+                        passing);
+    }
+
+    private static String elements(Stream<?> all) {
+        var listed = all.map(String::valueOf).collect(Collectors.joining(", "));
+        return listed.isEmpty() ? "" : "elements = { " + listed + " };";
+    }
+}
