@@ -70,6 +70,9 @@ spec:
                 self.clusterCIDRs.exists(c, isCIDR(c) && cidr(c).containsCIDR(p.cidr)))
               message: a pool lies outside every one of clusterCIDRs; choose one inside them, or add to these
               fieldPath: .podPools
+            - rule: "!has(oldSelf.cloudCNI) || (has(self.cloudCNI) && self.cloudCNI == oldSelf.cloudCNI)"
+              message: cloudCNI stays as it is, for running pods have their addresses from it
+              fieldPath: .cloudCNI
             properties:
               clusterCIDRs:
                 type: array
@@ -114,6 +117,28 @@ spec:
                   properties:
                     cidr: *cidr
                     maskSize: { type: integer, format: int32, minimum: 1, maximum: 128 }
+              cloudCNI:
+                type: string
+                enum: [flannel, calico]
+                description: Who attaches the pods of the cloud's nodes; Selvedge where it is not set.
+              nodeCIDRs:
+                type: object
+                required: [cloud]
+                description: Nodes with an InternalIP in these are reached by it, from the pods of the other side.
+                properties:
+                  cloud: { type: array, minItems: 1, maxItems: 32, items: *cidr }
+                  edges: { type: array, maxItems: 32, items: *cidr }
+              workloads:
+                type: object
+                required: [image]
+                description: Has the operator run Selvedge as a pod on each node. Without it, pods stay as they are.
+                properties:
+                  image: { type: string, maxLength: 512, pattern: '^\S+$' }
+                  edges:
+                    type: string
+                    enum: [DaemonSet, Pods]
+                    default: DaemonSet
+                    description: Pods are bare, join by invitations, and then need nothing of any API.
               connectors:
                 type: array
                 minItems: 1

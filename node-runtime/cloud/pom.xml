@@ -37,6 +37,14 @@
   </dependencies>
 
   <build>
+    <resources>
+      <resource><directory>src/main/resources</directory></resource>
+      <resource>
+        <directory>../../deploy/operator</directory>
+        <includes><include>cloud.yaml</include></includes>
+        <targetPath>io/selvedge/kube/model</targetPath>
+      </resource>
+    </resources>
     <plugins>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>

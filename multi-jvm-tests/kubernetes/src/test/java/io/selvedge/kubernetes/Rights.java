@@ -30,7 +30,14 @@ final class Rights {
         var rights = new TreeSet<String>();
         var shipped =
                 kubernetes.kubectl(
-                        "get", "-f", Deployment.DEPLOY.resolve("rbac").toString(), "-o", "json");
+                        "get",
+                        "-f",
+                        Deployment.DEPLOY.resolve("rbac").toString(),
+                        "-f",
+                        Deployment.DEPLOY.resolve("operator").toString(),
+                        "--ignore-not-found",
+                        "-o",
+                        "json");
         for (var object : JSON.readTree(shipped).path("items")) {
             if (!object.at("/metadata/name").asText().startsWith(role)) {
                 continue;

@@ -16,6 +16,7 @@ import io.selvedge.api.Present;
 import io.selvedge.bootstrap.Bootstrap;
 import io.selvedge.bootstrap.CloudPeers;
 import io.selvedge.fabric.record.SignedRecord;
+import io.selvedge.kube.source.ObjectListener;
 import io.selvedge.kube.status.KubernetesStatus;
 import io.selvedge.membership.CurrentTls;
 import io.selvedge.membership.Tenant;
@@ -136,6 +137,16 @@ public final class CloudAuthority implements NodeAuthority {
     public static CloudAuthority open(
             Parts parts, HeldByFabric held, Consumer<List<SignedRecord>> publish)
             throws IOException {
+        return open(parts, held, publish, ObjectListener.NOBODY);
+    }
+
+    /** The same, with one who hears of the objects of a Kubernetes cluster that is asked. */
+    public static CloudAuthority open(
+            Parts parts,
+            HeldByFabric held,
+            Consumer<List<SignedRecord>> publish,
+            ObjectListener objects)
+            throws IOException {
         var signer =
                 RecordKeyFile.read(
                         parts.key(), "every cloud node needs the authority's record key there");
@@ -172,6 +183,7 @@ public final class CloudAuthority implements NodeAuthority {
                                     entities,
                                     held,
                                     status,
+                                    objects,
                                     now -> {
                                         told.set(now);
                                         api.wishes().heard(now.coming(), now.wanted());
@@ -241,6 +253,11 @@ public final class CloudAuthority implements NodeAuthority {
     /** What counts of the manifests now; null before they were read, and where none are. */
     public @Nullable Intent wanted() {
         return feed == null ? null : feed.intent();
+    }
+
+    /** Whether it is this cloud node that writes into Kubernetes now. */
+    public boolean isOnDuty() {
+        return feed != null && feed.isOnDuty();
     }
 
     /** Runs something beside it, in a thread that is interrupted when this closes. */

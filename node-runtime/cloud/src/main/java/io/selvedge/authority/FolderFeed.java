@@ -108,6 +108,7 @@ final class FolderFeed implements AutoCloseable {
             Entities entities,
             HeldByFabric held,
             @Nullable KubernetesStatus status,
+            ObjectListener objects,
             Consumer<Told> listener) {
         this.status = status;
         this.cores = cores;
@@ -124,7 +125,7 @@ final class FolderFeed implements AutoCloseable {
                                 standing.counting(),
                                 new ClusterVersionFile(folders.clusterVersion()),
                                 cluster.removalLimit(),
-                                status == null ? ObjectListener.NOBODY : status);
+                                status == null ? objects : status.and(objects));
         this.folder =
                 cluster == null ? String.valueOf(folders.intent().getFileName()) : "kubernetes";
         this.listener = listener;
@@ -143,8 +144,9 @@ final class FolderFeed implements AutoCloseable {
             Entities entities,
             HeldByFabric held,
             @Nullable KubernetesStatus status,
+            ObjectListener objects,
             Consumer<Told> listener) {
-        var feed = new FolderFeed(folders, cores, entities, held, status, listener);
+        var feed = new FolderFeed(folders, cores, entities, held, status, objects, listener);
         feed.watch =
                 feed.registrations.watch(reading -> {
                     feed.keys = reading;
@@ -175,6 +177,10 @@ final class FolderFeed implements AutoCloseable {
     /** Whether entities are being told what is wanted for the first time, and not for long yet. */
     boolean isBeginning() {
         return coming != null && fulfilled == null && running() < BEAT.toNanos();
+    }
+
+    boolean isOnDuty() {
+        return status != null && status.isOnDuty();
     }
 
     @Nullable Intent intent() {

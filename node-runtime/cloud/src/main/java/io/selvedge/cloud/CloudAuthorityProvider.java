@@ -13,6 +13,8 @@ import io.selvedge.enrolment.Lifetime;
 import io.selvedge.enrolment.Renewer;
 import io.selvedge.enrolment.TokenSettings;
 import io.selvedge.fabric.trust.View;
+import io.selvedge.kube.operator.ClusterObjects;
+import io.selvedge.kube.operator.Operator;
 import io.selvedge.membership.ClusterSettings;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.IpAddress;
@@ -30,8 +32,17 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
         var tokens = TokenSettings.of(node, settings.folders());
         var lifetime = new Lifetime(node.all().getDuration("authority.certificate-lifetime"));
         requireObeyed(settings.key(), host.believed().get());
+        var objects = new ClusterObjects();
         var authority =
-                CloudAuthority.open(parts(node, settings, host), host.held(), host.publish());
+                CloudAuthority.open(
+                        parts(node, settings, host), host.held(), host.publish(), objects);
+        var cluster = settings.folders() == null ? null : settings.folders().cluster();
+        if (cluster != null) {
+            authority.runs(
+                    "operator",
+                    new Operator(objects, new OperatorHost(authority, host, tokens))
+                            .on(cluster.access()));
+        }
         if (tokens != null) {
             authority.runs("token-door", new TokenDoor(tokens, node, host, authority::wanted));
         }

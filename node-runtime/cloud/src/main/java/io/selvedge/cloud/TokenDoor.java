@@ -45,12 +45,7 @@ record TokenDoor(
 
     /** Returns when it cannot. */
     private void answer(TokenAdmission admission) throws InterruptedException {
-        var authority = settings.authority();
-        var enrolment =
-                new NodeEnrolment(
-                        authority,
-                        authority.folder(),
-                        new HeldDecisions(host.held(), host.identity().root()));
+        var enrolment = enrolment(settings, host);
         try (var listener =
                 JoinListener.open(
                         new InetSocketAddress(settings.port()),
@@ -67,5 +62,13 @@ record TokenDoor(
         } catch (IOException failed) {
             host.faults().say(PART, "no edge can join by its token: " + failed.getMessage());
         }
+    }
+
+    static NodeEnrolment enrolment(TokenSettings settings, NodeAuthority.Host host) {
+        var authority = settings.authority();
+        return new NodeEnrolment(
+                authority,
+                authority.folder(),
+                new HeldDecisions(host.held(), host.identity().root()));
     }
 }

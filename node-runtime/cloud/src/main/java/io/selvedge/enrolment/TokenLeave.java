@@ -55,10 +55,18 @@ record TokenLeave(Instant from, Set<RecordKey> harmless) {
                                 .collect(Collectors.joining()));
     }
 
+    /**
+     * Whether a machine may join without a person's word, though these keys of its name are
+     * revoked.
+     */
+    boolean admits(Set<RecordKey> revoked) {
+        return !equals(NONE) && harmless.containsAll(revoked);
+    }
+
     /** After a machine came with a token, and these keys are to be revoked for it. */
     TokenLeave after(BoundToken token, Set<RecordKey> revoked, Set<RecordKey> revokedThen)
             throws JoinRefused {
-        if (equals(NONE) || !harmless.containsAll(revoked)) {
+        if (!admits(revoked)) {
             throw new JoinRefused(
                     "%s was revoked, so its tokens count no more: once no stranger has its kubelet's credentials, do 'selvedge invite --tokens %1$s'"
                             .formatted(token.node()));

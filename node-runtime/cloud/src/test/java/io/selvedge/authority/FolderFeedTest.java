@@ -15,6 +15,7 @@ import io.selvedge.actors.shell.Feed;
 import io.selvedge.actors.shell.LocalEntities;
 import io.selvedge.authority.Enrolment.Result.Enrolled;
 import io.selvedge.fabric.record.SignedRecord;
+import io.selvedge.kube.source.ObjectListener;
 import io.selvedge.manifests.FolderIntent;
 import io.selvedge.manifests.StandingIntent;
 import io.selvedge.manifests.WantedId;
@@ -196,6 +197,7 @@ class FolderFeedTest {
                                 entities,
                                 _ -> CompletableFuture.completedFuture(enrolled.published()),
                                 null,
+                                ObjectListener.NOBODY,
                                 listener)) {
             trial.with(new Feed(entities, "beijing", new Random(1)));
         }

@@ -98,6 +98,32 @@ class JoiningTest {
     }
 
     @Test
+    void anOperatorKeepsInvitedWhoHasYetToJoinAndNobodyWhoWasRevoked() throws Exception {
+        var byHand = invite("edge2");
+        var inviting =
+                new Inviting(
+                        enrolment,
+                        byHand.askAt(),
+                        Identity.load(temp.resolve("cloud1")).grant().ikeKey());
+        var edges = List.of("edge1", "edge2", "edge4");
+        var first = inviting.keepInvited(edges, Instant.now());
+        assertThat(first).map(Invitation::node).containsExactly("edge1");
+        assertThat(inviting.keepInvited(edges, Instant.now().plus(HOUR.dividedBy(2))))
+                .isEqualTo(first);
+        join(byHand, "edge2");
+
+        var next = inviting.keepInvited(edges, first.getFirst().until());
+        assertThatThrownBy(() -> join(first.getFirst(), "late")).isInstanceOf(JoinRefused.class);
+        join(next.getFirst(), "edge1");
+        assertThat(inviting.keepInvited(edges, Instant.now())).isEmpty();
+
+        enrolment.revoke("edge1");
+        assertThat(inviting.keepInvited(edges, Instant.now())).isEmpty();
+        inviting.readmit("edge1", Instant.now());
+        join(inviting.keepInvited(edges, Instant.now()).getFirst(), "anew");
+    }
+
+    @Test
     void aMachineJoinsAndStartsFromItsFolder() throws Exception {
         var invitation = invite("edge1");
 

@@ -50,6 +50,7 @@ public record ControlPlaneCommands(
                 "--authorization-mode=Node,RBAC",
                 "--enable-admission-plugins=NodeRestriction",
                 "--anonymous-auth=false",
+                "--allow-privileged=true",
                 "--audit-policy-file=" + ClusterFolder.AUDIT_POLICY,
                 "--audit-log-path=" + AUDIT_LOG,
                 "--profiling=false");

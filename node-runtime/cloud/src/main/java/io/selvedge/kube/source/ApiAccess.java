@@ -4,8 +4,10 @@ package io.selvedge.kube.source;
 
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.ConfigBuilder;
+import io.fabric8.kubernetes.client.KubernetesClientException;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.net.HttpURLConnection;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
@@ -20,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 public record ApiAccess(@Nullable Path kubeconfig) {
     private static final int CONNECT_MILLIS = 5_000;
     private static final int ANSWER_MILLIS = 30_000;
+    private static final int TOO_MANY = 429;
     private static final String DISTRUSTED = "its certificate is not believed";
 
     /** Read anew each time: tokens and certificates are replaced while we run. */
@@ -39,6 +42,27 @@ public record ApiAccess(@Nullable Path kubeconfig) {
                 .withWatchReconnectLimit(0)
                 .withOnlyHttpWatches(true)
                 .build();
+    }
+
+    /** Whether what was sent is refused, and other objects may fare better. */
+    public static boolean isAboutTheObject(KubernetesClientException failed) {
+        return switch (failed.getCode()) {
+            case HttpURLConnection.HTTP_UNAUTHORIZED, TOO_MANY -> false;
+            default -> failed.getCode() >= 400 && failed.getCode() < 500;
+        };
+    }
+
+    /** In the server's words where it has some, and with how to get a right that is missing. */
+    public static String why(Exception failed, String rights) {
+        if (failed instanceof KubernetesClientException refused
+                && refused.getStatus() != null
+                && refused.getStatus().getMessage() != null) {
+            var said = refused.getStatus().getMessage();
+            return refused.getCode() == HttpURLConnection.HTTP_FORBIDDEN
+                    ? said + "; " + rights
+                    : said;
+        }
+        return why(failed);
     }
 
     /** What kept a client from its answer, for people. */

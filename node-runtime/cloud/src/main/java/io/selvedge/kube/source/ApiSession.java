@@ -29,6 +29,7 @@ import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -106,6 +107,7 @@ final class ApiSession implements AutoCloseable {
                 return new ServerNews.Denied();
             }
         }
+        listener.listed(kind, objects.stream().map(ServedObject::name).collect(Collectors.toSet()));
         return new ServerNews.Complete(newest, objects);
     }
 
@@ -220,8 +222,11 @@ final class ApiSession implements AutoCloseable {
             metadata.put("namespace", object.getMetadata().getNamespace());
         }
         var manifest = new LinkedHashMap<>(object.getAdditionalProperties());
-        // It is the longest part of a Node, and nobody reads it.
-        manifest.remove("status");
+        // It is the longest part of a Node, and nobody reads more of it.
+        if (manifest.remove("status") instanceof Map<?, ?> status
+                && status.get("addresses") instanceof List<?> addresses) {
+            manifest.put("status", Map.of("addresses", addresses));
+        }
         manifest.put("apiVersion", kind.apiVersion());
         manifest.put("kind", kind.title());
         manifest.put("metadata", metadata);

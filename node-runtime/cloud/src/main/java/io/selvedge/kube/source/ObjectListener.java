@@ -4,6 +4,8 @@ package io.selvedge.kube.source;
 
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.selvedge.actors.intent.Declared;
+import java.util.List;
+import java.util.Set;
 
 /**
  * Hears of the objects themselves, beside what they declare, as soon as the API server tells of
@@ -27,4 +29,29 @@ public interface ObjectListener {
 
     /** The API server says so; one that was missed while nobody listened is not told. */
     void gone(IntentKind kind, String name);
+
+    /** These are all of a kind, and each was just seen. */
+    default void listed(IntentKind kind, Set<String> names) {}
+
+    /** One that tells this, and then another. */
+    default ObjectListener and(ObjectListener other) {
+        var both = List.of(this, other);
+        return new ObjectListener() {
+            @Override
+            public void saw(
+                    IntentKind kind, GenericKubernetesResource object, Declared.Whole declared) {
+                both.forEach(each -> each.saw(kind, object, declared));
+            }
+
+            @Override
+            public void gone(IntentKind kind, String name) {
+                both.forEach(each -> each.gone(kind, name));
+            }
+
+            @Override
+            public void listed(IntentKind kind, Set<String> names) {
+                both.forEach(each -> each.listed(kind, names));
+            }
+        };
+    }
 }

@@ -20,11 +20,11 @@ import java.util.TreeSet;
  * @param nodes all that have joined, by name
  * @param communities who belongs to each Community, as the node believes that asked
  */
-record AskedNodes(SortedMap<String, Told> nodes, Map<String, Set<String>> communities) {
+public record AskedNodes(SortedMap<String, Told> nodes, Map<String, Set<String>> communities) {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int OK = 200;
 
-    AskedNodes {
+    public AskedNodes {
         nodes = Collections.unmodifiableSortedMap(new TreeMap<>(nodes));
         communities = Map.copyOf(communities);
     }
@@ -38,7 +38,8 @@ record AskedNodes(SortedMap<String, Told> nodes, Map<String, Set<String>> commun
      * @param silent the peers that they do not pass to
      * @param whole whether these are all
      */
-    record Told(boolean answers, boolean current, int carrying, Set<String> silent, boolean whole) {
+    public record Told(
+            boolean answers, boolean current, int carrying, Set<String> silent, boolean whole) {
         /** Whether a tunnel carries unless it is named. */
         boolean tells() {
             return answers && current && whole;
@@ -57,7 +58,7 @@ record AskedNodes(SortedMap<String, Told> nodes, Map<String, Set<String>> commun
     }
 
     /** Reads an answer of {@code checks.schema.json}; empty when nobody could be asked. */
-    static Optional<AskedNodes> parse(String line) {
+    public static Optional<AskedNodes> parse(String line) {
         try {
             var answer = JSON.readTree(line);
             if (answer.path("status").intValue() != OK) {

@@ -59,8 +59,6 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
     /** Shorter trouble is not worth a word. */
     private static final Duration BLIP = Duration.ofSeconds(4);
 
-    private static final int TOO_MANY = 429;
-
     private final ApiAccess access;
     private final Nodes nodes;
     private final Map<String, ShownObject> objects = new ConcurrentHashMap<>();
@@ -141,6 +139,10 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
         news.release();
     }
 
+    public boolean isOnDuty() {
+        return writes;
+    }
+
     /** Why objects may say what is no longer true; empty while nothing is wrong. */
     public Optional<String> trouble() {
         return Optional.ofNullable(trouble);
@@ -217,7 +219,7 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
                 try {
                     write(api, change);
                 } catch (KubernetesClientException failed) {
-                    if (!isAboutIt(failed)) {
+                    if (!ApiAccess.isAboutTheObject(failed)) {
                         throw failed;
                     }
                     refused = failed;
@@ -236,19 +238,12 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
         if (retry.pause().compareTo(BLIP) >= 0) {
             trouble =
                     "what objects say in the API server of %s may be old: %s"
-                            .formatted(access, why(refused));
+                            .formatted(
+                                    access, ApiAccess.why(refused, "kubectl apply -f deploy/rbac"));
         }
         retry = retry.doubled();
         calm = calm.reset();
         Thread.sleep(ThreadLocalRandom.current().nextLong(longest / 2, longest + 1));
-    }
-
-    /** Whether what was sent is refused, and other objects may fare better. */
-    private static boolean isAboutIt(KubernetesClientException failed) {
-        return switch (failed.getCode()) {
-            case HttpURLConnection.HTTP_UNAUTHORIZED, TOO_MANY -> false;
-            default -> failed.getCode() >= 400 && failed.getCode() < 500;
-        };
     }
 
     private void write(StatusApi api, StatusChange change) {
@@ -267,18 +262,6 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
                 (_, known) -> known.uid().equals(next.uid()) ? known.saying(next.said()) : known);
         due.wrote(change, now());
         change.news().forEach(stated -> api.tell(next, stated.finding(), date()));
-    }
-
-    private static String why(Exception failed) {
-        if (failed instanceof KubernetesClientException refused
-                && refused.getStatus() != null
-                && refused.getStatus().getMessage() != null) {
-            var said = refused.getStatus().getMessage();
-            return refused.getCode() == HttpURLConnection.HTTP_FORBIDDEN
-                    ? said + "; kubectl apply -f deploy/rbac"
-                    : said;
-        }
-        return ApiAccess.why(failed);
     }
 
     private static Instant now() {

@@ -13,6 +13,7 @@ import io.selvedge.enrolment.BoundToken;
 import io.selvedge.enrolment.TokenSettings;
 import io.selvedge.join.JoinRefused;
 import io.selvedge.kube.source.ApiAccess;
+import io.selvedge.manifests.NodeManifest;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -23,6 +24,7 @@ import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -81,9 +83,16 @@ public final class TokenReviews implements BoundToken.Review, BoundToken.Nodes, 
 
     @Override
     public @Nullable String uidOf(String node) throws IOException {
-        return inTurn(api -> Optional.ofNullable(api.nodes().withName(node).get()))
-                .map(found -> found.getMetadata().getUid())
-                .orElse(null);
+        var found =
+                inTurn(api -> Optional.ofNullable(api.nodes().withName(node).get())).orElse(null);
+        if (found != null
+                && Stream.of(NodeManifest.EDGE, NodeManifest.CLOUD_AGENT)
+                        .noneMatch(found.getMetadata().getLabels()::containsKey)) {
+            throw new JoinRefused(
+                    "%s is no edge and no cloud agent, and others join by invitation alone: label it %s or %s, or do 'selvedge invite %1$s'"
+                            .formatted(node, NodeManifest.EDGE, NodeManifest.CLOUD_AGENT));
+        }
+        return found == null ? null : found.getMetadata().getUid();
     }
 
     /** Of one that was found good; a review does not repeat it. */

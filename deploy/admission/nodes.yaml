@@ -1,0 +1,26 @@
+# SPDX-License-Identifier: Apache-2.0
+# Copyright the Selvedge authors
+
+# A kubelet may annotate its own Node, and edges stand where strangers come: these annotations are people's.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: { name: selvedge-kubelets }
+spec:
+  matchConstraints:
+    resourceRules:
+    - { apiGroups: [""], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [nodes, nodes/status] }
+  matchConditions:
+  - { name: kubelet, expression: "'system:nodes' in request.userInfo.groups" }
+  variables:
+  - { name: now, expression: "object.metadata.?annotations.orValue({})" }
+  - { name: before, expression: "oldObject == null ? {} : oldObject.metadata.?annotations.orValue({})" }
+  validations:
+  - expression: >-
+      variables.now.all(k, !k.contains('fabedge.io/') || (k in variables.before && variables.before[k] == variables.now[k]))
+      && variables.before.all(k, !k.contains('fabedge.io/') || k in variables.now)
+    message: no kubelet changes the annotations of fabedge.io; set them with kubectl
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: { name: selvedge-kubelets }
+spec: { policyName: selvedge-kubelets, validationActions: [Deny] }

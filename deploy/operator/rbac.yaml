@@ -1,0 +1,23 @@
+# SPDX-License-Identifier: Apache-2.0
+# Copyright the Selvedge authors
+
+# Who may start privileged pods is root on every node: so this is not among the rights that all need.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: { name: selvedge-operator, namespace: selvedge }
+rules:
+- apiGroups: [""]
+  resources: [pods]
+  verbs: [list, watch, create, delete]
+- apiGroups: [""]
+  resources: [configmaps, secrets]
+  verbs: [list, watch, create, patch, delete]
+- apiGroups: [apps]
+  resources: [daemonsets]
+  verbs: [list, watch, create, patch, delete]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: { name: selvedge-operator, namespace: selvedge }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: selvedge-operator }
+subjects: [{ kind: ServiceAccount, name: cloud, namespace: selvedge }]

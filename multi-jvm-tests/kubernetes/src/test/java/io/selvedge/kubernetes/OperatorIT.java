@@ -1,0 +1,322 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.client.Config;
+import io.fabric8.kubernetes.client.ConfigBuilder;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientBuilder;
+import io.selvedge.kube.model.ApiWrite;
+import io.selvedge.kube.operator.ClusterObjects;
+import io.selvedge.kube.operator.Operator;
+import io.selvedge.kube.resource.ResourceApi;
+import io.selvedge.kube.source.ApiAccess;
+import io.selvedge.kube.source.ClusterVersionFile;
+import io.selvedge.kube.source.IntentKind;
+import io.selvedge.kube.source.KubernetesIntentSource;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * K2, K3, N13: the operator on a real API server, with its controllers and scheduler. Each operator
+ * here dies after its first write, and one that knows nothing of it goes on.
+ */
+class OperatorIT {
+
+    @RegisterExtension static final KubernetesServer KUBERNETES = new KubernetesServer();
+
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+
+    private final ControlPlane kubernetes = KUBERNETES.get();
+    private final KubernetesClient admin =
+            new KubernetesClientBuilder()
+                    .withConfig(
+                            new ConfigBuilder(
+                                            Config.fromKubeconfig(kubernetes.kubeconfig().toFile()))
+                                    .withClientKeyAlgo("EC")
+                                    .build())
+                    .build();
+    private final PlayedNodes nodes = new PlayedNodes(admin);
+    private final ClusterObjects objects = new ClusterObjects();
+
+    /** The nodes whose pods have run. */
+    private final Set<String> served = new HashSet<>();
+
+    private ApiAccess access = new ApiAccess(null);
+    private int deaths;
+
+    @TempDir private Path folder = Path.of("");
+
+    @AfterEach
+    void clear() throws IOException {
+        admin.close();
+        kubernetes.kubectl(
+                "delete",
+                "daemonsets,pods,secrets,fabrics,clusters,ippools,nodes",
+                "--all",
+                "--force",
+                "--namespace=selvedge");
+    }
+
+    @Test
+    void allComesAsItIsWantedAndOneNodeAtATime() throws Exception {
+        Deployment.apply(kubernetes);
+        kubernetes.kubectl(
+                "apply", "-f", "../../deploy/operator", "-f", "../../examples/calico/fabric.yaml");
+        node("cloud1", "connector");
+        node("cloud2", "cloud-agent");
+        node("stranger9", "worker");
+        node("edge1", "edge");
+        node("edge2", "edge");
+        access = Deployment.cloudNode(kubernetes);
+        try (var source =
+                new KubernetesIntentSource(
+                        access,
+                        IntentKind.withoutServices(),
+                        List.of(),
+                        new ClusterVersionFile(folder.resolve("version")),
+                        1,
+                        objects)) {
+            source.start(nodes::hear);
+            fromNothing();
+            aBrokenImageStopsAtTheFirstNode();
+            argumentsRollTheirNodeAlone();
+            barePodsTakeOver();
+            theLoopMendsAndThenRests();
+        }
+        Rights.requireExactly(kubernetes, "selvedge-operator");
+        System.out.printf("FIGURE operators killed after a write: %d%n", deaths);
+    }
+
+    private void fromNothing() throws IOException {
+        kubernetes.apply(
+                "apiVersion: fabedge.io/v1alpha1\nkind: Cluster\nmetadata: { name: tianjin }\nspec: { cidrs: [10.250.0.0/16] }");
+        want("image: one");
+        settle(() -> images().equals("{cloud1=one, cloud2=one, edge1=one, edge2=one}"));
+        assertThat(get("ippools", "{.items[?(@.spec.disabled)].metadata.name}"))
+                .isEqualTo("beijing-10-245-0-0-16 tianjin-10-250-0-0-16");
+        assertThat(get("node/edge2", "{.metadata.annotations.fabedge\\.io/subnets}"))
+                .isEqualTo("10.245.2.0/24");
+        assertThat(get("daemonset/edge", "{.metadata.ownerReferences[0].kind}"))
+                .isEqualTo("Fabric");
+        assertThat(get("daemonsets,pods,configmaps,ippools", "{.items[*].metadata.finalizers}"))
+                .isEmpty();
+    }
+
+    private void aBrokenImageStopsAtTheFirstNode() throws IOException {
+        nodes.cut().addAll(Set.of("cloud2", "edge1", "edge2"));
+        want("image: broken");
+        settle(() ->
+                admin.configMaps()
+                        .inNamespace("selvedge")
+                        .withName("operator")
+                        .get()
+                        .getData()
+                        .toString()
+                        .contains("4 pods wait"));
+        nodes.cut().clear();
+        settle(() -> images().equals("{cloud1=one, cloud2=broken, edge1=one, edge2=one}"));
+        assertThat(get("configmap/operator", "{.data.state}")).contains("cloud2", "no other until");
+        nodes.cut().add("edge1");
+        want("image: two");
+        settle(() -> images().equals("{cloud1=two, cloud2=two, edge1=one, edge2=two}"));
+        nodes.cut().clear();
+        settle(() -> !images().contains("one") && images().contains("edge1"));
+    }
+
+    private void argumentsRollTheirNodeAlone() throws IOException {
+        var before = pods(pod -> pod.getMetadata().getUid());
+        for (var part : List.of("", "status")) {
+            assertThatThrownBy(() -> asKubelet(part, "argument.fabedge.io/log-level"))
+                    .hasMessageContaining("no kubelet changes");
+            asKubelet(part, "example.org/own" + part);
+        }
+        kubernetes.kubectl(
+                "annotate",
+                "node/edge2",
+                "argument.fabedge.io/sync-period=5s",
+                "argument.fabedge.io/proxy-mode=ipvs");
+        settle(() ->
+                pods(pod -> pod.getSpec().getContainers().getFirst().getArgs().toString())
+                        .containsValue("[edge2:selvedge.node.reconcile.interval=5s]"));
+        before.entrySet().removeAll(pods(pod -> pod.getMetadata().getUid()).entrySet());
+        assertThat(before).containsOnlyKeys("edge2");
+        assertThat(get("configmap/operator", "{.data.notes}"))
+                .contains("proxy-mode of edge2 has no effect");
+    }
+
+    private void barePodsTakeOver() throws IOException {
+        want("edges: Pods");
+        settle(() -> owners().endsWith("edge1=[Node], edge2=[Node]}"));
+        node("edge3", "edge");
+        settle(() -> owners().endsWith("edge3=[Node]}"));
+        assertThat(get("secrets", "{.items[*]}")).as("spent invitations").isEmpty();
+        assertThat(
+                        admin.getKubernetesSerialization()
+                                .asJson(
+                                        admin.pods()
+                                                .inNamespace("selvedge")
+                                                .withLabel("selvedge.io/placement", "Pods")
+                                                .list()))
+                .as("what an edge's API would have to give")
+                .contains("edge3")
+                .doesNotContain("KeyRef", "projected", "secret", "configMap");
+        want("edges: DaemonSet");
+        settle(() -> owners().endsWith("edge1=[DaemonSet], edge2=[DaemonSet], edge3=[DaemonSet]}"));
+    }
+
+    private void theLoopMendsAndThenRests() throws Exception {
+        var loop = Thread.ofVirtual().start(new Operator(objects, nodes).on(access));
+        try {
+            await().atMost(PATIENCE)
+                    .until(() ->
+                            kubernetes.audited().stream()
+                                    .anyMatch(line ->
+                                            line.contains("/secrets?")
+                                                    && line.contains("\"watch\"")));
+            kubernetes.kubectl(
+                    "set", "image", "daemonset/edge", "node=other", "--namespace=selvedge");
+            await().atMost(PATIENCE).until(() -> get("daemonset/edge", "{..image}").equals("two"));
+            kubernetes.kubectl("delete", "cluster", "tianjin");
+            kubernetes.apply(
+                    "apiVersion: v1\nkind: ConfigMap\nmetadata: { name: former, namespace: selvedge, labels: { app.kubernetes.io/managed-by: selvedge-operator } }");
+            await().atMost(PATIENCE)
+                    .untilAsserted(() ->
+                            assertThat(get("ippools,configmaps", "{.items[*].metadata.name}"))
+                                    .doesNotContain("tianjin", "former")
+                                    .contains("default-ipv4-ippool"));
+            assertThat(nodes.trouble()).isNull();
+        } finally {
+            loop.interrupt();
+            loop.join();
+        }
+        settle(() -> true);
+    }
+
+    /**
+     * Until it is so, and a round has nothing to write. Kubelets are as slow as can be: they act
+     * when no operator does.
+     */
+    private void settle(BooleanSupplier so) throws IOException {
+        try (var api = new ResourceApi(access)) {
+            await().pollInSameThread()
+                    .pollInterval(Duration.ofMillis(20))
+                    .atMost(PATIENCE)
+                    .until(
+                            () -> {
+                                boolean was = so.getAsBoolean();
+                                boolean rests = !writeOnce(api) && !nodes.act();
+                                requireCare();
+                                return was && rests ? "settled" : images() + owners();
+                            },
+                            "settled"::equals);
+        }
+    }
+
+    private boolean writeOnce(ResourceApi api) throws IOException {
+        var operator = new Operator(objects, nodes);
+        var facts = operator.facts();
+        var writes =
+                facts == null
+                        ? List.<ApiWrite>of()
+                        : operator.round(facts, api.list(facts.kinds())).writes();
+        if (!writes.isEmpty()) {
+            api.write(writes.getFirst());
+            deaths++;
+        }
+        return !writes.isEmpty();
+    }
+
+    private void requireCare() {
+        var placed = nodes.placed();
+        assertThat(placed).map(pod -> pod.getSpec().getNodeName()).doesNotHaveDuplicates();
+        var running =
+                placed.stream()
+                        .filter(PlayedNodes::runs)
+                        .map(pod -> pod.getSpec().getNodeName())
+                        .toList();
+        served.addAll(running);
+        assertThat(served)
+                .filteredOn(node -> !running.contains(node))
+                .as("without their pods")
+                .hasSizeLessThan(2)
+                .noneMatch(nodes.cut()::contains);
+    }
+
+    private String images() {
+        return pods(PlayedNodes::image).toString();
+    }
+
+    private String owners() {
+        return pods(pod ->
+                        pod.getMetadata().getOwnerReferences().stream()
+                                .map(owner -> owner.getKind())
+                                .toList()
+                                .toString())
+                .toString();
+    }
+
+    private SortedMap<String, String> pods(Function<Pod, String> what) {
+        var byNode = new TreeMap<String, String>();
+        nodes.placed().forEach(pod -> byNode.put(pod.getSpec().getNodeName(), what.apply(pod)));
+        return byNode;
+    }
+
+    private void want(String workloads) throws IOException {
+        kubernetes.kubectl(
+                "patch",
+                "fabric/beijing",
+                "--type=merge",
+                "-p",
+                "spec: { workloads: { %s } }".formatted(workloads));
+    }
+
+    private String get(String what, String path) throws IOException {
+        return kubernetes.kubectl("get", what, "--namespace=selvedge", "-o", "jsonpath=" + path);
+    }
+
+    private void node(String name, String role) throws IOException {
+        kubernetes.apply(
+"""
+apiVersion: v1
+kind: Node
+metadata: { name: %s, labels: { node-role.kubernetes.io/%s: "" } }
+status: { capacity: { pods: "9" }, conditions: [{ type: Ready, status: "False" }] }
+"""
+                        .formatted(name, role));
+    }
+
+    private void asKubelet(String part, String annotation) throws IOException {
+        var node = admin.nodes().withName("edge2").get();
+        node.getMetadata().getAnnotations().put(annotation, "5");
+        var file =
+                Files.writeString(
+                        folder.resolve("node.json"),
+                        admin.getKubernetesSerialization().asJson(node));
+        kubernetes.kubectl(
+                "replace",
+                "--raw=/api/v1/nodes/edge2/" + part,
+                "--as=system:node:edge2",
+                "--as-group=system:nodes",
+                "--filename=" + file,
+                "--validate=false");
+    }
+}

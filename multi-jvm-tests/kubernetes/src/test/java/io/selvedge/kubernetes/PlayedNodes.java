@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kubernetes;
+
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.selvedge.actors.intent.Declared;
+import io.selvedge.actors.intent.IntentAssembly;
+import io.selvedge.actors.intent.IntentReading;
+import io.selvedge.actors.intent.LastGood;
+import io.selvedge.kube.model.Welcome;
+import io.selvedge.kube.operator.Operator;
+import io.selvedge.kube.status.AskedNodes;
+import io.selvedge.model.Bytes;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.IkeKey;
+import io.selvedge.model.Intent;
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.RecordKey;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Plays the kubelets of a cluster and what their pods would say over the fabric: one of the image
+ * "broken" never runs.
+ */
+final class PlayedNodes implements Operator.Host {
+
+    private final KubernetesClient admin;
+    private final Set<String> cut = ConcurrentHashMap.newKeySet();
+    private final Set<String> joined = ConcurrentHashMap.newKeySet();
+    private volatile @Nullable Intent wanted;
+    private volatile @Nullable String trouble;
+
+    PlayedNodes(KubernetesClient admin) {
+        this.admin = admin;
+    }
+
+    /** Those that the fabric does not reach, though Kubernetes has not noticed. */
+    Set<String> cut() {
+        return cut;
+    }
+
+    void hear(Declared declared) {
+        if (declared instanceof Declared.Whole whole
+                && IntentAssembly.assemble("test", whole, LastGood.NOTHING)
+                        instanceof IntentReading.Loaded loaded) {
+            wanted = loaded.intent();
+        }
+    }
+
+    /** Does one thing that is due; false when nothing is. */
+    boolean act() {
+        for (var pod : placed()) {
+            if (pod.isMarkedForDeletion()) {
+                var _ = admin.resource(pod).withGracePeriod(0).delete();
+                return true;
+            }
+            if (!runs(pod) && !image(pod).equals("broken")) {
+                joined.add(pod.getSpec().getNodeName());
+                var _ =
+                        admin.resource(pod)
+                                .subresource("status")
+                                .patch(
+                                        PatchContext.of(PatchType.JSON_MERGE),
+"""
+{"status": {"phase": "Running", "containerStatuses": [{"name": "node", "state": {"running": {}}}]}}\
+""");
+                return true;
+            }
+        }
+        return false;
+    }
+
+    List<Pod> placed() {
+        return admin.pods().inNamespace("selvedge").list().getItems().stream()
+                .filter(pod -> pod.getSpec().getNodeName() != null)
+                .toList();
+    }
+
+    static String image(Pod pod) {
+        return pod.getSpec().getContainers().getFirst().getImage();
+    }
+
+    static boolean runs(Pod pod) {
+        return !pod.isMarkedForDeletion() && pod.getStatus().getPhase().equals("Running");
+    }
+
+    @Nullable String trouble() {
+        return trouble;
+    }
+
+    @Override
+    public void trouble(@Nullable String why) {
+        trouble = why;
+    }
+
+    @Override
+    public boolean isOnDuty() {
+        return true;
+    }
+
+    @Override
+    public @Nullable Intent wanted() {
+        return wanted;
+    }
+
+    @Override
+    public Map<String, NodeGrant> grants() {
+        return joined.stream().collect(Collectors.toMap(node -> node, PlayedNodes::grant));
+    }
+
+    private static NodeGrant grant(String node) {
+        var pods = Cidr.parse("10.245.%s.0/24".formatted(node.replaceAll("\\D", "")));
+        return new NodeGrant(
+                node,
+                new TreeSet<>(),
+                "",
+                "",
+                "",
+                pods.base(),
+                new TreeSet<>(Set.of(pods)),
+                List.of(),
+                new TreeSet<>(),
+                new TreeSet<>(),
+                new RecordKey(Bytes.of(new byte[32])),
+                new IkeKey(Bytes.of(new byte[91])));
+    }
+
+    @Override
+    public Welcome welcome(List<String> edges) {
+        return new Welcome(
+                "entrance",
+                "selvedge.io/beijing",
+                edges.stream()
+                        .filter(edge -> !joined.contains(edge))
+                        .collect(Collectors.toMap(edge -> edge, edge -> "for " + edge)));
+    }
+
+    @Override
+    public Map<String, AskedNodes.Told> ask() {
+        var told = new HashMap<String, AskedNodes.Told>();
+        for (var pod : placed()) {
+            var node = pod.getSpec().getNodeName();
+            // One that was deleted answers until it has ended.
+            told.put(
+                    node,
+                    new AskedNodes.Told(
+                            pod.getStatus().getPhase().equals("Running") && !cut.contains(node),
+                            true,
+                            9,
+                            Set.of(),
+                            true));
+        }
+        return told;
+    }
+}

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cloud;
+
+import io.selvedge.authority.CloudAuthority;
+import io.selvedge.enrolment.Inviting;
+import io.selvedge.enrolment.TokenSettings;
+import io.selvedge.kube.model.Welcome;
+import io.selvedge.kube.operator.Operator;
+import io.selvedge.kube.status.AskedNodes;
+import io.selvedge.model.Intent;
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.node.NodeAuthority;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A cloud node as its operator sees it.
+ *
+ * @param tokens null where it lets nobody in by itself
+ */
+record OperatorHost(
+        CloudAuthority authority, NodeAuthority.Host host, @Nullable TokenSettings tokens)
+        implements Operator.Host {
+
+    private static final String PART = "operator";
+
+    @Override
+    public boolean isOnDuty() {
+        return authority.isOnDuty();
+    }
+
+    @Override
+    public @Nullable Intent wanted() {
+        return authority.wanted();
+    }
+
+    @Override
+    public Map<String, NodeGrant> grants() {
+        var grants = new HashMap<String, NodeGrant>();
+        host.believed()
+                .get()
+                .grants()
+                .values()
+                .forEach(grant -> grants.put(grant.payload().name(), grant.payload()));
+        return grants;
+    }
+
+    @Override
+    public Welcome welcome(List<String> edges) throws IOException {
+        var own = host.identity();
+        var audience = TokenSettings.audience(own.subject().cluster());
+        var hosts = Inviting.hosts(own.grant().name(), Objects.requireNonNull(wanted()));
+        if (tokens == null || hosts.isEmpty()) {
+            return new Welcome("", audience, Map.of());
+        }
+        int port = tokens.port();
+        var inviting =
+                new Inviting(
+                        TokenDoor.enrolment(tokens, host),
+                        hosts.stream().map(each -> each + ":" + port).toList(),
+                        own.grant().ikeKey());
+        var invitations = new TreeMap<String, String>();
+        inviting.keepInvited(edges, Instant.now())
+                .forEach(each -> invitations.put(each.node(), each.token()));
+        return new Welcome(inviting.entrance().text(), audience, invitations);
+    }
+
+    @Override
+    public Map<String, AskedNodes.Told> ask() {
+        return Optional.ofNullable(host.inquiry().apply(List.of("checks")))
+                .flatMap(AskedNodes::parse)
+                .map(AskedNodes::nodes)
+                .orElseGet(TreeMap::new);
+    }
+
+    @Override
+    public void trouble(@Nullable String why) {
+        if (why == null) {
+            host.faults().clear(PART);
+        } else {
+            host.faults().say(PART, "pods and IPPools stay as they are: " + why);
+        }
+    }
+}

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kube.model;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+
+/** A kind of objects that the operator keeps. */
+public enum ManagedKind {
+    DAEMON_SET("apps/v1", "DaemonSet"),
+    POD("v1", "Pod"),
+    CONFIG_MAP("v1", "ConfigMap"),
+    SECRET("v1", "Secret"),
+    IP_POOL("crd.projectcalico.org/v1", "IPPool");
+
+    public static final String NAMESPACE = "selvedge";
+
+    static final String NAME = "app.kubernetes.io/name";
+    static final String MANAGED_BY = "app.kubernetes.io/managed-by";
+    public static final String MANAGER = "selvedge-operator";
+
+    private final String apiVersion;
+    private final String title;
+
+    ManagedKind(String apiVersion, String title) {
+        this.apiVersion = apiVersion;
+        this.title = title;
+    }
+
+    public String apiVersion() {
+        return apiVersion;
+    }
+
+    public String title() {
+        return title;
+    }
+
+    public boolean isNamespaced() {
+        return this != IP_POOL;
+    }
+
+    /** The labels of those that are its business. */
+    public String selector() {
+        return switch (this) {
+            case POD -> PodTemplates.PLACEMENT;
+            case DAEMON_SET -> NAME + "=selvedge";
+            case CONFIG_MAP, SECRET, IP_POOL -> MANAGED_BY + "=" + MANAGER;
+        };
+    }
+
+    /** One that says nothing yet. None has a finalizer, so nothing ever waits for the operator. */
+    ObjectNode named(String name) {
+        var object =
+                JsonNodeFactory.instance
+                        .objectNode()
+                        .put("apiVersion", apiVersion)
+                        .put("kind", title);
+        var metadata = object.putObject("metadata").put("name", name);
+        if (isNamespaced()) {
+            metadata.put("namespace", NAMESPACE);
+        }
+        metadata.putObject("labels").put(NAME, "selvedge").put(MANAGED_BY, MANAGER);
+        return object;
+    }
+}

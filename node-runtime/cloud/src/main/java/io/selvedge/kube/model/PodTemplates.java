@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kube.model;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.selvedge.actors.intent.IntentAssembly;
+import io.selvedge.kube.model.ClusterFacts.NodeFacts;
+import io.selvedge.manifests.NodeManifest;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import org.snakeyaml.engine.v2.api.Load;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+
+/** Pods and DaemonSets, all made of {@code deploy/operator/cloud.yaml}. */
+final class PodTemplates {
+
+    static final String CLOUD = "cloud";
+    static final String CLOUD_AGENT = "cloud-agent";
+    static final String EDGE = "edge";
+
+    static final String COMPONENT = "app.kubernetes.io/component";
+    static final String PLACEMENT = "selvedge.io/placement";
+    static final String AFFINITY =
+            "/spec/affinity/nodeAffinity/requiredDuringSchedulingIgnoredDuringExecution";
+
+    /** The names of the ConfigMap and of the keys that agents join by. */
+    static final String ENTRANCE = "entrance";
+
+    static final String INVITATION = "invitation";
+
+    private static final String CONTAINER = "/spec/containers/0";
+    private static final int NODE_NAME_MAX = 40;
+    private static final ObjectNode SHIPPED = shipped();
+
+    private PodTemplates() {}
+
+    /** The template of connectors. */
+    static ObjectNode ofCloud(String image) {
+        return ObjectDiff.hashed(template(CLOUD, image));
+    }
+
+    /** That of edges or cloud agents, which join by the token that their kubelet gives them. */
+    static ObjectNode withToken(String component, String image, String audience) {
+        var pod = agent(component, image);
+        var roles =
+                pod.withObject(AFFINITY)
+                        .putArray("nodeSelectorTerms")
+                        .addObject()
+                        .putArray("matchExpressions");
+        if (component.equals(EDGE)) {
+            roles.addObject().put("key", NodeManifest.EDGE).put("operator", "Exists");
+        } else {
+            roles.addObject().put("key", NodeManifest.CLOUD_AGENT).put("operator", "Exists");
+            List.of(NodeManifest.EDGE, IntentAssembly.CONNECTOR_LABEL, NodeManifest.AUTHORITY)
+                    .forEach(role ->
+                            roles.addObject().put("key", role).put("operator", "DoesNotExist"));
+        }
+        variable(pod, "configMapKeyRef", ENTRANCE, ENTRANCE);
+        pod.withArray(CONTAINER + "/volumeMounts")
+                .addObject()
+                .put("name", "token")
+                .put("mountPath", "/var/run/secrets/selvedge");
+        pod.withArray("/spec/volumes")
+                .addObject()
+                .put("name", "token")
+                .withArray("/projected/sources")
+                .addObject()
+                .putObject("serviceAccountToken")
+                .put("path", "token")
+                .put("audience", audience);
+        return ObjectDiff.hashed(pod);
+    }
+
+    /**
+     * That of one edge. Unless it has yet to join, it names nothing that an API would have to give.
+     */
+    static ObjectNode ofBareEdge(NodeFacts node, String image, boolean invited) {
+        var pod = agent(EDGE, image);
+        pod.withObject("/metadata/labels").put(PLACEMENT, "Pods");
+        pod.withObject("/spec").put("nodeName", node.name()).remove("affinity");
+        if (invited) {
+            variable(pod, "secretKeyRef", invitationOf(node), INVITATION);
+        }
+        return ObjectDiff.hashed(pod);
+    }
+
+    /**
+     * Named by what it is: a request that is repeated makes no second, and KubeEdge sees no changed
+     * pod under an old name.
+     */
+    static ObjectNode pod(NodeFacts node, ObjectNode template) {
+        var pod = told(template, List.of(node)).put("apiVersion", "v1").put("kind", "Pod");
+        pod.withObject("/metadata")
+                .put("name", name("agent", node, pod.toString()))
+                .put("namespace", ManagedKind.NAMESPACE);
+        return ownedBy(pod, "v1", "Node", node.name(), node.uid());
+    }
+
+    /** The arguments are no part of the template's hash: those of one node roll that node alone. */
+    static ObjectNode daemonSet(
+            String component, ObjectNode template, Collection<NodeFacts> nodes) {
+        var set = ManagedKind.DAEMON_SET.named(component);
+        set.set("spec", SHIPPED.path("spec").deepCopy());
+        set.withObject("/spec/selector/matchLabels").put(COMPONENT, component);
+        set.withObject("/spec").set("template", told(template, nodes));
+        return set;
+    }
+
+    static String invitationOf(NodeFacts node) {
+        return name(INVITATION, node, "");
+    }
+
+    static ObjectNode ownedBy(
+            ObjectNode object, String apiVersion, String kind, String name, String uid) {
+        object.withArray("/metadata/ownerReferences")
+                .addObject()
+                .put("apiVersion", apiVersion)
+                .put("kind", kind)
+                .put("name", name)
+                .put("uid", uid)
+                .put("controller", true);
+        return object;
+    }
+
+    private static String name(String what, NodeFacts node, String content) {
+        var whose =
+                node.name()
+                        .substring(0, Math.min(node.name().length(), NODE_NAME_MAX))
+                        .replace('.', '-');
+        return what + "-" + whose + "-" + ObjectDiff.digest(node.uid() + content);
+    }
+
+    private static ObjectNode told(ObjectNode template, Collection<NodeFacts> nodes) {
+        var pod = template.deepCopy();
+        nodes.stream()
+                .flatMap(node -> AgentArguments.of(node).stream())
+                .forEach(argument -> pod.withArray(CONTAINER + "/args").add(argument));
+        return pod;
+    }
+
+    private static void variable(ObjectNode pod, String source, String name, String key) {
+        pod.withArray(CONTAINER + "/env")
+                .addObject()
+                .put("name", "SELVEDGE_" + key.toUpperCase(Locale.ROOT))
+                .withObject("/valueFrom/" + source)
+                .put("name", name)
+                .put("key", key)
+                .put("optional", true);
+    }
+
+    private static ObjectNode agent(String component, String image) {
+        var pod = template(component, image);
+        pod.withObject("/spec")
+                .put("serviceAccountName", "agent")
+                .put("automountServiceAccountToken", false);
+        return pod;
+    }
+
+    private static ObjectNode template(String component, String image) {
+        var pod = SHIPPED.withObject("/spec/template").deepCopy();
+        pod.withObject("/metadata/labels").put(COMPONENT, component);
+        pod.withObject(CONTAINER).put("image", image);
+        return pod;
+    }
+
+    private static ObjectNode shipped() {
+        try (var yaml = PodTemplates.class.getResourceAsStream("cloud.yaml")) {
+            return new ObjectMapper()
+                    .valueToTree(
+                            new Load(LoadSettings.builder().build()).loadFromInputStream(yaml));
+        } catch (IOException damaged) {
+            throw new UncheckedIOException(damaged);
+        }
+    }
+}

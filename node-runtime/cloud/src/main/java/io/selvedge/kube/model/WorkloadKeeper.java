@@ -1,0 +1,210 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kube.model;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.selvedge.kube.model.AgentPod.Phase;
+import io.selvedge.kube.model.ClusterFacts.NodeFacts;
+import io.selvedge.model.CloudNetwork.Cni;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** One round's look at DaemonSets, pods, and what these join by. */
+final class WorkloadKeeper {
+
+    /**
+     * The ConfigMap in which the operator says how things stand, to people and to its successor.
+     */
+    private static final String STATE = "operator";
+
+    private static final int NOTES_MAX = 20;
+
+    /** So many are made in a round, which holds them all. */
+    private static final int NEW_PODS_MAX = 100;
+
+    private final ClusterFacts facts;
+    private final ClusterFacts.Workloads workloads;
+    private final Welcome welcome;
+    private final LiveObjects live;
+
+    /** By component, of the DaemonSets that are wanted. */
+    private final SortedMap<String, ObjectNode> templates = new TreeMap<>();
+
+    WorkloadKeeper(
+            ClusterFacts facts,
+            ClusterFacts.Workloads workloads,
+            Welcome welcome,
+            LiveObjects live) {
+        this.facts = facts;
+        this.workloads = workloads;
+        this.welcome = welcome;
+        this.live = live;
+        var cloud = live.get(ManagedKind.DAEMON_SET, PodTemplates.CLOUD);
+        if (!cloud.isMissingNode() && !ObjectDiff.isGoing(cloud)) {
+            templates.put(PodTemplates.CLOUD, PodTemplates.ofCloud(workloads.image()));
+        }
+        if (facts.cni() != Cni.SELVEDGE) {
+            want(PodTemplates.CLOUD_AGENT);
+        }
+        if (!workloads.bare()) {
+            want(PodTemplates.EDGE);
+        }
+    }
+
+    private void want(String component) {
+        templates.put(
+                component,
+                PodTemplates.withToken(component, workloads.image(), welcome.audience()));
+    }
+
+    OperatorRound round(Function<String, AgentRoll.Word> word) {
+        var sets = ObjectDiff.between(ManagedKind.DAEMON_SET, live, daemonSets());
+        var writes = new ArrayList<>(ObjectDiff.between(ManagedKind.SECRET, live, invitations()));
+        var state = live.get(ManagedKind.CONFIG_MAP, STATE).path("data");
+        var turn = new AgentRoll.Turn(state.path("node").asText(), state.path("pod").asText());
+        // A pod that is deleted before would come again as it was.
+        boolean settled =
+                sets.isEmpty()
+                        && live.of(ManagedKind.DAEMON_SET).values().stream()
+                                .allMatch(WorkloadKeeper::isHeeded);
+        var hashes = new HashMap<AgentPod, String>();
+        var move =
+                settled
+                        ? new AgentRoll(
+                                        facts.nodes(),
+                                        live.pods().stream().filter(this::isKept).toList(),
+                                        pod -> hashes.computeIfAbsent(pod, this::hashFor),
+                                        word)
+                                .after(turn)
+                        : new AgentRoll.Move(
+                                turn,
+                                List.of(),
+                                "Kubernetes has yet to take note of the DaemonSets",
+                                true);
+        writes.addAll(ObjectDiff.between(ManagedKind.CONFIG_MAP, live, configMaps(move)));
+        writes.addAll(sets);
+        writes.addAll(move.deletions());
+        live.pods().stream().filter(this::isLeftOver).forEach(pod -> writes.add(pod.deletion()));
+        if (settled) {
+            writes.addAll(missingPods());
+        }
+        return new OperatorRound(writes, move.waits());
+    }
+
+    private static boolean isHeeded(JsonNode set) {
+        return !ObjectDiff.isGoing(set)
+                && set.at("/status/observedGeneration").asLong()
+                        >= set.at("/metadata/generation").asLong();
+    }
+
+    /**
+     * That of the cloud has no owner: with it would go the operator, which alone brings all back.
+     */
+    private List<ObjectNode> daemonSets() {
+        var sets = new ArrayList<ObjectNode>();
+        templates.forEach((component, template) -> {
+            var nodes =
+                    facts.nodes().values().stream()
+                            .filter(node -> node.edge() == component.equals(PodTemplates.EDGE))
+                            .toList();
+            var set = PodTemplates.daemonSet(component, template, nodes);
+            sets.add(component.equals(PodTemplates.CLOUD) ? set : facts.owned(set));
+        });
+        return sets;
+    }
+
+    private List<ObjectNode> invitations() {
+        var secrets = new ArrayList<ObjectNode>();
+        for (var node : facts.bareEdges()) {
+            var invitation = welcome.invitations().get(node.name());
+            if (invitation != null) {
+                var secret = ManagedKind.SECRET.named(PodTemplates.invitationOf(node));
+                secret.putObject("data")
+                        .put(
+                                PodTemplates.INVITATION,
+                                Base64.getEncoder()
+                                        .encodeToString(
+                                                invitation.getBytes(StandardCharsets.UTF_8)));
+                secrets.add(PodTemplates.ownedBy(secret, "v1", "Node", node.name(), node.uid()));
+            }
+        }
+        return secrets;
+    }
+
+    private List<ObjectNode> configMaps(AgentRoll.Move move) {
+        var maps = new ArrayList<ObjectNode>();
+        var notes = new ArrayList<String>();
+        if (welcome.entrance().isEmpty()) {
+            notes.add(
+                    "no agent can join by itself: the cloud node that reads the intent needs selvedge.node.authority.tokens.accepted = on, and a public address");
+        } else {
+            maps.add(facts.owned(ManagedKind.CONFIG_MAP.named(PodTemplates.ENTRANCE)));
+            maps.getLast().putObject("data").put(PodTemplates.ENTRANCE, welcome.entrance());
+        }
+        facts.nodes().values().stream()
+                .flatMap(node -> AgentArguments.ignored(node).stream())
+                .limit(NOTES_MAX)
+                .forEach(notes::add);
+        maps.add(facts.owned(ManagedKind.CONFIG_MAP.named(STATE)));
+        maps.getLast()
+                .putObject("data")
+                .put("state", move.says())
+                .put("node", move.turn().node())
+                .put("pod", move.turn().pod())
+                .put("notes", String.join("\n", notes));
+        return maps;
+    }
+
+    /** Also one that is still ending is one too many. */
+    private List<ApiWrite> missingPods() {
+        var taken = live.pods().stream().map(AgentPod::node).collect(Collectors.toSet());
+        return facts.bareEdges().stream()
+                .filter(node -> !taken.contains(node.name()))
+                .limit(NEW_PODS_MAX)
+                .<ApiWrite>map(
+                        node -> new ApiWrite.CreatePod(PodTemplates.pod(node, templateOf(node))))
+                .toList();
+    }
+
+    /** Of a node that counts, and with a successor if it is deleted. */
+    private boolean isKept(AgentPod pod) {
+        var node = facts.nodes().get(pod.node());
+        return node != null
+                && !isLeftOver(pod)
+                && (pod.component().equals(PodTemplates.EDGE)
+                        ? node.edge()
+                        : !node.edge() && templates.containsKey(pod.component()));
+    }
+
+    /** What a DaemonSet would delete, if it had one. */
+    private boolean isLeftOver(AgentPod pod) {
+        var node = facts.nodes().get(pod.node());
+        return node != null
+                && pod.loose()
+                && pod.component().equals(PodTemplates.EDGE)
+                && pod.phase() != Phase.DELETED
+                && (!node.edge() || pod.phase() == Phase.ENDED);
+    }
+
+    private String hashFor(AgentPod pod) {
+        var template = templates.get(pod.component());
+        return ObjectDiff.hashOf(
+                template != null
+                        ? template
+                        : templateOf(Objects.requireNonNull(facts.nodes().get(pod.node()))));
+    }
+
+    private ObjectNode templateOf(NodeFacts edge) {
+        return PodTemplates.ofBareEdge(
+                edge, workloads.image(), welcome.invitations().containsKey(edge.name()));
+    }
+}

@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kube.operator;
+
+import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
+import io.selvedge.actors.intent.Declaration;
+import io.selvedge.actors.intent.Declared;
+import io.selvedge.actors.intent.Located;
+import io.selvedge.kube.model.ClusterFacts;
+import io.selvedge.kube.model.ClusterFacts.NodeFacts;
+import io.selvedge.kube.source.IntentKind;
+import io.selvedge.kube.source.ObjectListener;
+import io.selvedge.manifests.NodeManifest;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.Intent;
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.Role;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** What the operator needs of the objects that are watched for the intent anyway. Thread-safe. */
+public final class ClusterObjects implements ObjectListener {
+
+    private static final String ARGUMENT = "argument.fabedge.io/";
+    private static final int ARGUMENTS_MAX = 40;
+    private static final int VALUE_MAX = 64;
+
+    private record SeenFabric(String uid, ClusterFacts.@Nullable Workloads workloads) {}
+
+    private record SeenNode(
+            String uid, boolean heard, boolean hasSubnets, SortedMap<String, String> arguments) {}
+
+    private final Map<String, SeenFabric> fabrics = new ConcurrentHashMap<>();
+    private final Map<String, SeenNode> nodes = new ConcurrentHashMap<>();
+    private final Map<String, List<Cidr>> clusters = new ConcurrentHashMap<>();
+    private final Set<IntentKind> listed = ConcurrentHashMap.newKeySet();
+    private final Semaphore pools = new Semaphore(0);
+
+    @Override
+    public void saw(IntentKind kind, GenericKubernetesResource object, Declared.Whole declared) {
+        var metadata = object.getMetadata();
+        if (kind == IntentKind.FABRIC && metadata.getDeletionTimestamp() != null) {
+            gone(
+                    kind,
+                    metadata.getName()); // What it owns would be made again for as long as it waits
+            // for that.
+            return;
+        }
+        switch (kind) {
+            case FABRIC ->
+                    fabrics.put(
+                            metadata.getName(),
+                            new SeenFabric(metadata.getUid(), workloads(object)));
+            case NODE -> nodes.put(metadata.getName(), node(object));
+            case CLUSTER ->
+                    declared.declarations()
+                            .forEach(each -> {
+                                if (each instanceof Declaration.OfCluster(var name, _, var cidrs)) {
+                                    clusters.put(name, cidrs.stream().map(Located::value).toList());
+                                }
+                            });
+            case POOL -> pools.release();
+            default -> {}
+        }
+    }
+
+    @Override
+    public void gone(IntentKind kind, String name) {
+        names(kind).remove(name);
+        if (kind == IntentKind.POOL) {
+            pools.release();
+        }
+    }
+
+    @Override
+    public void listed(IntentKind kind, Set<String> names) {
+        names(kind).retainAll(names);
+        listed.add(kind);
+    }
+
+    /** Released when an IPPool changes. */
+    Semaphore pools() {
+        return pools;
+    }
+
+    /** Null until all was heard, without its Fabric, and where nothing is wanted of an operator. */
+    @Nullable ClusterFacts facts(Intent intent, Supplier<Map<String, NodeGrant>> granted) {
+        var fabric = fabrics.get(intent.fabric().cluster());
+        if (fabric == null
+                || !listed.containsAll(Set.of(IntentKind.NODE, IntentKind.CLUSTER))
+                || (fabric.workloads() == null && intent.fabric().podPools().isEmpty())) {
+            return null;
+        }
+        var grants = granted.get();
+        var facts = new TreeMap<String, NodeFacts>();
+        nodes.forEach((name, seen) -> {
+            var wanted = intent.nodes().get(name);
+            var grant = grants.get(name);
+            if (wanted != null) {
+                boolean edge = wanted.roles().contains(Role.EDGE);
+                var pooled =
+                        grant != null && edge && wanted.podCidrs().isEmpty() && !seen.hasSubnets()
+                                ? ofPools(grant, intent)
+                                : List.<Cidr>of();
+                facts.put(
+                        name,
+                        new NodeFacts(
+                                name, seen.uid(), edge, seen.heard(), seen.arguments(), pooled));
+            }
+        });
+        return new ClusterFacts(
+                intent.fabric(), fabric.uid(), fabric.workloads(), new TreeMap<>(clusters), facts);
+    }
+
+    /** A grant may be older than the intent. */
+    private static List<Cidr> ofPools(NodeGrant grant, Intent intent) {
+        return grant.podCidrs().stream()
+                .filter(cidr ->
+                        intent.fabric().podPools().stream()
+                                .anyMatch(pool -> pool.cidr().contains(cidr)))
+                .toList();
+    }
+
+    private Set<String> names(IntentKind kind) {
+        return switch (kind) {
+            case FABRIC -> fabrics.keySet();
+            case NODE -> nodes.keySet();
+            case CLUSTER -> clusters.keySet();
+            default -> new HashSet<>();
+        };
+    }
+
+    private static ClusterFacts.@Nullable Workloads workloads(GenericKubernetesResource fabric) {
+        return fabric.get("spec", "workloads") instanceof Map<?, ?> said
+                        && said.get("image") instanceof String image
+                ? new ClusterFacts.Workloads(image, "Pods".equals(said.get("edges")))
+                : null;
+    }
+
+    /** One that has no network yet is not Ready, and heard all the same. */
+    private static SeenNode node(GenericKubernetesResource node) {
+        boolean heard =
+                node.get("status", "conditions") instanceof List<?> conditions
+                        && conditions.stream()
+                                .anyMatch(each ->
+                                        each instanceof Map<?, ?> condition
+                                                && "Ready".equals(condition.get("type"))
+                                                && !"Unknown".equals(condition.get("status")));
+        var annotations =
+                Objects.requireNonNullElse(
+                        node.getMetadata().getAnnotations(), Map.<String, String>of());
+        var arguments = new TreeMap<String, String>();
+        annotations.forEach((key, value) -> {
+            if (key.startsWith(ARGUMENT) && arguments.size() < ARGUMENTS_MAX) {
+                arguments.put(
+                        key.substring(ARGUMENT.length()), value.length() > VALUE_MAX ? "" : value);
+            }
+        });
+        return new SeenNode(
+                node.getMetadata().getUid(),
+                heard,
+                annotations.containsKey(NodeManifest.SUBNETS),
+                arguments);
+    }
+}

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kube.operator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.kube.model.AgentRoll;
+import io.selvedge.kube.status.AskedNodes;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** When a node can spare its pod. */
+class OperatorTest {
+
+    @ParameterizedTest
+    @CsvSource({
+        "false, 3, '', CARRIES",
+        "false, 2, off, CARRIES_TO_LIVING",
+        "false, 2, on, AILS",
+        "false, 0, '', AILS",
+        "true, 2, off, CARRIES",
+        "true, 2, on, AILS",
+        "true, 1, off gone, CARRIES_TO_LIVING"
+    })
+    void byItsPeers(boolean connector, int carrying, String silent, AgentRoll.Word expected) {
+        var off = new AskedNodes.Told(false, false, 0, Set.of(), true);
+        var all =
+                Map.of(
+                        "it",
+                        new AskedNodes.Told(
+                                true,
+                                true,
+                                carrying,
+                                silent.isEmpty() ? Set.of() : Set.of(silent.split(" ")),
+                                true),
+                        "on",
+                        new AskedNodes.Told(true, true, 1, Set.of(), true),
+                        "off",
+                        off,
+                        "gone",
+                        off);
+        assertThat(Operator.word("it", connector, all)).isEqualTo(expected);
+        assertThat(Operator.word("off", connector, all)).isEqualTo(AgentRoll.Word.NONE);
+    }
+}
