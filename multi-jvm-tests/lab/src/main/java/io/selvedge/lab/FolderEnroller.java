@@ -54,7 +54,7 @@ final class FolderEnroller implements Enroller {
         }
     }
 
-    private static Intent intent(LabPaths paths) {
+    static Intent intent(LabPaths paths) {
         return switch (new FolderIntent(paths.intent()).read()) {
             case IntentReading.Loaded(var intent, _, _) -> intent;
             case IntentReading.Refused(var errors) -> throw refused(errors);
@@ -71,7 +71,7 @@ final class FolderEnroller implements Enroller {
     private static String publisher(Intent intent) {
         var cloud =
                 intent.nodes().values().stream()
-                        .filter(node -> !node.roles().contains(Role.EDGE))
+                        .filter(node -> node.roles().contains(Role.CLOUD))
                         .toList();
         return cloud.stream()
                 .filter(node -> intent.fabric().connectors().containsKey(node.name()))

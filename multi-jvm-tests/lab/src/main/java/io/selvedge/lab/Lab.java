@@ -336,6 +336,7 @@ public final class Lab {
     /** Ends and removes everything of a lab, also what is half there. Repeating it is fine. */
     static void down(LabPaths paths) {
         LabNetwork.down(paths);
+        LabKubelets.tidy(paths);
         delete(paths.root());
     }
 

@@ -76,16 +76,29 @@ final class LabBuilder {
         if (!cuts.isEmpty()) {
             progress.print("cut: " + cuts);
         }
-        if (source == NodeConfig.Intent.KUBERNETES) {
+        if (source.isKubernetes()) {
             LabKubernetes.up(paths, fabric.authority());
             progress.print(
                     "Kubernetes: an API server in %s has the manifests"
                             .formatted(fabric.authority()));
         }
-        topology.nodes().forEach(node -> lab.process(node.name()).start());
+        start(lab);
         progress.print(
                 "nodes started: " + topology.nodes().stream().map(LabTopology.Node::name).toList());
         return lab;
+    }
+
+    private void start(Lab lab) {
+        try {
+            new CloudOverlay(paths, topology, FolderEnroller.intent(paths)).lay();
+            if (source == NodeConfig.Intent.KUBELETS) {
+                new LabKubelets(paths, lab).up();
+            } else {
+                topology.nodes().forEach(node -> lab.process(node.name()).start());
+            }
+        } catch (IOException failed) {
+            throw new LabException("cannot start the nodes: " + failed.getMessage(), failed);
+        }
     }
 
     private Fabric enrol() {
@@ -115,6 +128,11 @@ final class LabBuilder {
 
     /** Makes each node's pods as soon as the node has written its conflist. */
     void pods(Lab lab, Duration patience) {
+        if (source == NodeConfig.Intent.KUBELETS) {
+            new LabKubelets(paths, lab).pods(patience.multipliedBy(2));
+            progress.print("pods: %d, by kubelets".formatted(topology.pods().size()));
+            return;
+        }
         var pods = new Pods(paths, podNetwork);
         var failures = new ConcurrentLinkedQueue<String>();
         try (var each = Executors.newVirtualThreadPerTaskExecutor()) {

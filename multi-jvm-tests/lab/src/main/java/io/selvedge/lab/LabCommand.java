@@ -66,6 +66,13 @@ public final class LabCommand extends CommandGroup {
                             })
                     boolean kubernetes,
             @Option(
+                            names = "--kubelet",
+                            description = {
+                                "With such an API server, give each node a real kubelet and containerd:",
+                                "the operator places the agents as pods, and they join by their tokens."
+                            })
+                    boolean kubelet,
+            @Option(
                             names = "--timeout",
                             defaultValue = "90s",
                             paramLabel = "TIME",
@@ -75,7 +82,9 @@ public final class LabCommand extends CommandGroup {
                     Duration patience) {
         var progress = new Progress(System.out);
         var session = LabSession.of(name, progress);
-        if (kubernetes) {
+        if (kubelet) {
+            session.withKubelets();
+        } else if (kubernetes) {
             session.withKubernetes();
         }
         try (var _ = new Interruptible()) {

@@ -60,7 +60,23 @@ final class LabKubernetes {
     /** Starts the API server and its store, anew or again; it answers within seconds. */
     void start() throws IOException {
         start(commands.etcd());
-        start(commands.apiServer());
+        var server = commands.apiServer();
+        server.add("--bind-address=0.0.0.0"); // of the lab's own network, for its kubelets
+        start(server);
+    }
+
+    /** What makes pods of DaemonSets, and places them. */
+    void startControllers() throws IOException {
+        start(commands.controllers());
+        start(commands.scheduler());
+        var account = kubectl(List.of("get", "serviceaccount", "default"));
+        if (!Await.until(PATIENCE, () -> Exec.run(account, "").code() == 0)) {
+            Exec.must(account, "");
+        }
+    }
+
+    ClusterFolder folder() {
+        return commands.cluster();
     }
 
     /** Ends both as a crash would. What was stored stays. */
@@ -95,7 +111,7 @@ final class LabKubernetes {
         commands.cluster().writeBearer(LabPaths.CLOUD, token.strip());
     }
 
-    private String must(String... arguments) {
+    String must(String... arguments) {
         return Exec.must(kubectl(List.of(arguments)), "");
     }
 
@@ -117,15 +133,15 @@ final class LabKubernetes {
         return commands.cluster().path(Path.of(command.getFirst()).getFileName() + suffix);
     }
 
-    private static KubernetesPrograms programs() {
+    static KubernetesPrograms programs(String... more) {
         try {
-            return KubernetesPrograms.find(checkout());
+            return KubernetesPrograms.find(checkout(), more);
         } catch (IOException | KubernetesPrograms.Unavailable none) {
             throw new LabException("no Kubernetes: " + none.getMessage(), none);
         }
     }
 
-    private static Path checkout() {
+    static Path checkout() {
         var dist = NodeProcess.dist();
         return dist == null ? Path.of("../..") : dist.resolve("../..");
     }

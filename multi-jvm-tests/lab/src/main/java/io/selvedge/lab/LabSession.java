@@ -43,8 +43,15 @@ public final class LabSession {
         return this;
     }
 
+    /** Also has real kubelets run the nodes and their pods; waits while one is built. */
+    public LabSession withKubelets() {
+        LabKubernetes.programs("kubelet");
+        source = NodeConfig.Intent.KUBELETS;
+        return this;
+    }
+
     public boolean hasKubernetes() {
-        return source == NodeConfig.Intent.KUBERNETES;
+        return source.isKubernetes();
     }
 
     public Lab up(Path manifests, Cuts cuts, Duration patience) {

@@ -13,7 +13,13 @@ final class NodeConfig {
     enum Intent {
         NOWHERE,
         FOLDER,
-        KUBERNETES
+        KUBERNETES,
+        /** The same, and kubelets start the nodes. */
+        KUBELETS;
+
+        boolean isKubernetes() {
+            return this == KUBERNETES || this == KUBELETS;
+        }
     }
 
     static void write(LabPaths paths, String node, Intent intent) {
@@ -35,13 +41,13 @@ final class NodeConfig {
                   authority.tokens.accepted = %s
                 """
                         .formatted(
-                                intent == Intent.KUBERNETES
+                                intent.isKubernetes()
                                         ? "kubernetes = \"%s\"".formatted(paths.kubeconfig())
                                         : "folder = \"%s\"".formatted(paths.intent()),
                                 paths.registrations(node),
                                 paths.authority(node),
                                 paths.authority(node).resolve("journal"),
-                                intent == Intent.KUBERNETES);
+                                intent.isKubernetes());
         return """
         # Written by the lab for one node; changed by nobody.
         selvedge.node {

@@ -5,6 +5,7 @@ package io.selvedge.lab;
 import io.selvedge.host.NodeMain;
 import io.selvedge.host.NodeProgram;
 import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeSettings;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +33,7 @@ public final class NodeProcess {
     private final Path log;
     private final Path enrolment;
     private final String node;
+    private final LabPaths paths;
 
     NodeProcess(LabPaths paths, String node) {
         this.netns = paths.netns(node);
@@ -38,10 +41,14 @@ public final class NodeProcess {
         this.log = paths.log(node);
         this.enrolment = paths.enrolment(node);
         this.node = node;
+        this.paths = paths;
     }
 
     /** Starts it and returns at once. */
     public void start() {
+        if (LabKubelets.areIn(paths)) {
+            return; // Its kubelet does.
+        }
         if (pid().isPresent()) {
             throw new LabException(
                     netns.name() + " runs a node already; use 'selvedge lab kill' to end it first");
@@ -90,7 +97,8 @@ public final class NodeProcess {
                     List.of(Files.readString(Path.of("/proc/" + pid + "/cmdline")).split("\0", -1));
             return command.getFirst().endsWith("/java")
                     && command.contains(MAIN)
-                    && command.contains(config.toString());
+                    && (command.contains(config.toString())
+                            || command.contains(NodeSettings.INSTALLED.toString()));
         } catch (IOException ended) {
             return false;
         }
@@ -116,7 +124,9 @@ public final class NodeProcess {
 
     /** The last lines it wrote. */
     public List<String> logTail(int count) {
-        try (var lines = Files.lines(log)) {
+        try (var lines =
+                Files.lines(
+                        Objects.requireNonNullElse(LabKubelets.lastLog(paths.node(node)), log))) {
             var all = lines.toList();
             return all.subList(Math.max(0, all.size() - count), all.size());
         } catch (IOException none) {

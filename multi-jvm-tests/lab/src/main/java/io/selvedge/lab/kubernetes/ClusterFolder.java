@@ -84,6 +84,23 @@ public record ClusterFolder(Path folder, int port) {
         return write(user, "token: " + token);
     }
 
+    /** The kubeconfig of a node's kubelet, which finds the server at another address. */
+    public void writeKubelet(String node, IpAddress server) throws IOException {
+        var user = "system:node:" + node;
+        writeUser(
+                CertificateAuthority.fromPem(
+                        Files.readString(path(CA_KEY)), Files.readString(path(CA))),
+                "system:nodes",
+                user,
+                new SecureRandom());
+        Files.writeString(
+                kubeconfig(user),
+                Files.readString(kubeconfig(user))
+                        .replace(
+                                "server: \"https://" + LOOPBACK,
+                                "tls-server-name: localhost, server: \"https://" + server));
+    }
+
     private void writeUser(
             CertificateAuthority authority, String group, String user, SecureRandom random)
             throws IOException {

@@ -5,6 +5,8 @@ package io.selvedge.lab.kubernetes;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 
 /** The folder of etcd's and Kubernetes' programs, which a script of a checkout finds or fills. */
 public record KubernetesPrograms(Path folder) {
@@ -21,11 +23,12 @@ public record KubernetesPrograms(Path folder) {
     }
 
     /** Waits for the build, if there has to be one; it says on standard error how far it is. */
-    public static KubernetesPrograms find(Path checkout) throws IOException, Unavailable {
+    public static KubernetesPrograms find(Path checkout, String... more)
+            throws IOException, Unavailable {
+        var command = new ArrayList<>(List.of(more));
+        command.addFirst(checkout.resolve(SCRIPT).toAbsolutePath().toString());
         var script =
-                new ProcessBuilder(checkout.resolve(SCRIPT).toAbsolutePath().toString())
-                        .redirectError(ProcessBuilder.Redirect.INHERIT)
-                        .start();
+                new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
         script.getOutputStream().close();
         var folder = new String(script.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         try {

@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.acceptance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.lab.Await;
+import io.selvedge.lab.ClearTextCounters;
+import io.selvedge.lab.Cut;
+import io.selvedge.lab.Exec;
+import io.selvedge.lab.Lab;
+import io.selvedge.lab.Pinger;
+import io.selvedge.model.CloudAccess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * A cloud whose pods are another CNI's (N2, N8, N18); {@code -Dcloud=calico} tries the other
+ * example. Needs root.
+ */
+class CloudAgentIT {
+
+    private static final Duration SOON = Duration.ofSeconds(90);
+    private static final Path EXAMPLE =
+            LabUnderTest.checkout()
+                    .resolve("examples")
+                    .resolve(System.getProperty("cloud", "flannel"));
+    private static final Map<String, String> HOSTS =
+            Map.of("cloud1", "10.99.1.2", "cloud2", "10.99.1.3", "edge1", "192.168.50.11");
+
+    /** Sends a datagram until a listener at this very address has it, and waits for the answer. */
+    private static final String ASK =
+            "until read -rt 0.3 -N 1 <&3 2>/dev/null; do echo >&3; done 3<>/dev/udp/$0/9100";
+
+    private static final String ANSWER =
+            "$s = IO::Socket::INET->new(LocalAddr => \"$ARGV[0]:9100\", Proto => 'udp'); $s->send('!') while $s->recv($_, 9)";
+
+    private final LabUnderTest fabric = LabUnderTest.up("agents", EXAMPLE);
+    private final Lab lab = fabric.lab();
+
+    @TempDir private Path folder = Path.of("");
+
+    @AfterEach
+    void down() {
+        fabric.close();
+    }
+
+    @Test
+    void edgesAreReachedByWhateverLeadsToTheConnector() throws IOException {
+        for (var host : HOSTS.entrySet()) {
+            new ProcessBuilder(
+                            lab.netns(host.getKey())
+                                    .command(
+                                            List.of(
+                                                    "perl",
+                                                    "-MIO::Socket::INET",
+                                                    "-e",
+                                                    ANSWER,
+                                                    host.getValue())))
+                    .start();
+        }
+        try (var within = fabric.ping("cloud2", "cloud1")) {
+            allDirectionsWork();
+            publishedPortsLeadToEdges();
+            aLabelClosesTheEdge();
+            assertThat(LabUnderTest.stop(within).lost()).as("within the cloud").isZero();
+        }
+        routesGoWithTheConnector();
+        assertThat(fabric.clearTextPackets()).isZero();
+
+        becomeHostGateways();
+        allDirectionsWork();
+        publishedPortsLeadToEdges();
+        var counters = lab.counters().read();
+        assertThat(counters.remove("box-cloud frames")).as("on the cloud's own LAN").isPositive();
+        assertThat(ClearTextCounters.total(counters)).as("%s", counters).isZero();
+    }
+
+    private void allDirectionsWork() {
+        assertThat(lab.awaitCarrying(SOON)).as("%s", lab.notCarrying()).isTrue();
+        for (var cloud : List.of("cloud1", "cloud2")) {
+            for (var ends : List.of(List.of(cloud, "edge1"), List.of("edge1", cloud))) {
+                var from = ends.getFirst();
+                var pod = lab.podAddress(ends.getLast() + "-a");
+                fabric.run(from + "-a", "fping", "-r8", pod);
+                fabric.run(from, "fping", "-r8", pod);
+                fabric.run(
+                        from + "-a",
+                        "timeout",
+                        "30",
+                        "bash",
+                        "-c",
+                        ASK,
+                        Objects.requireNonNull(HOSTS.get(ends.getLast())));
+            }
+        }
+    }
+
+    /** As kube-proxy publishes them. */
+    private void publishedPortsLeadToEdges() {
+        var pod = lab.podAddress("edge1-a");
+        for (var cloud : List.of("cloud1", "cloud2")) {
+            fabric.run(
+                    cloud,
+                    "nft",
+"""
+table ip proxy {
+  chain in { type nat hook prerouting priority dstnat; tcp dport 30080 meta mark set 0x4000 dnat to %s; }
+  chain out { type nat hook postrouting priority srcnat; meta mark 0x4000 meta mark set 0 masquerade; }
+  chain own { type filter hook input priority 0; tcp dport 30080 drop; }
+}\
+"""
+                            .formatted(pod));
+            for (var from : List.of("wan", cloud + "-a")) {
+                assertThat(knock(from, cloud, 20).err())
+                        .as("by the pod, which listens to nothing")
+                        .contains("refused");
+            }
+            assertThat(knock("edge1-a", cloud, 1).err()).as("no way from edge to edge").isEmpty();
+        }
+    }
+
+    private void aLabelClosesTheEdge() throws IOException {
+        var nodes = EXAMPLE.resolve("nodes.yaml");
+        var pings =
+                List.of(
+                        fabric.ping("edge1", "cloud1"),
+                        fabric.ping("edge1", "cloud2"),
+                        fabric.ping("cloud2", "edge1"));
+        LabUnderTest.untilAnswered(pings, SOON);
+        lab.applyManifests(
+                Files.writeString(
+                        folder.resolve("nodes.yaml"),
+                        Files.readString(nodes)
+                                .replace(
+                                        "edge: \"\"",
+                                        "edge: '', %s: 'false'".formatted(CloudAccess.LABEL))));
+        awaitRoute("unreachable");
+        LabUnderTest.untilSilent(pings, SOON);
+        assertThat(lab.awaitCarrying(SOON)).as("%s", lab.notCarrying()).isTrue();
+        assertThat(fabric.ask("cloud1", "explain edge1 cloud2"))
+                .contains("edge1 is closed to the cloud");
+        lab.applyManifests(nodes);
+        LabUnderTest.untilAnswered(pings, SOON);
+        pings.forEach(Pinger::close);
+    }
+
+    private void routesGoWithTheConnector() {
+        lab.cut(Cut.of("cloud1", "cloud2"));
+        long began = System.nanoTime();
+        awaitRoute("unreachable");
+        fabric.figure(
+                "routes to a dead connector withdrawn after %.1f s"
+                        .formatted((System.nanoTime() - began) / 1e9));
+        lab.healAll();
+        awaitRoute("via");
+    }
+
+    private void becomeHostGateways() {
+        Map.of("cloud1", "cloud2", "cloud2", "cloud1")
+                .forEach((node, other) ->
+                        fabric.run(
+                                node,
+                                "sh",
+                                "-c",
+                                "ip route replace $(ip route | grep onlink | cut -d' ' -f1) via "
+                                        + HOSTS.get(other)));
+        awaitRoute("via 10.99.1.2 dev eth0");
+    }
+
+    private void awaitRoute(String words) {
+        Supplier<String> routes = () -> fabric.run("cloud2", "ip", "route", "show", "table", "223");
+        Await.until(SOON, () -> routes.get().contains(words));
+        assertThat(routes.get()).contains(words);
+    }
+
+    private Exec.Result knock(String from, String node, int seconds) {
+        return Exec.run(
+                lab.netns(from)
+                        .command(
+                                List.of(
+                                        "timeout",
+                                        "" + seconds,
+                                        "bash",
+                                        "-c",
+                                        ": </dev/tcp/%s/30080".formatted(HOSTS.get(node)))),
+                "");
+    }
+}

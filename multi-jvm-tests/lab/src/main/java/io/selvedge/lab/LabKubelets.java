@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.lab;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gives each machine of a lab a real kubelet and containerd. They start all else: the cloud's pod,
+ * in it the operator, by that the agents, which join by their tokens, and the lab's pods.
+ */
+record LabKubelets(LabPaths paths, Lab lab) {
+
+    private static final String SCRIPT = "multi-jvm-tests/kubernetes/machine";
+    private static final String JAVA = System.getProperty("java.home");
+
+    /** Whether a lab has them. */
+    static boolean areIn(LabPaths paths) {
+        return Files.exists(paths.root().resolve("images.tar"));
+    }
+
+    void up() throws IOException {
+        Exec.must(script(), "image", paths.root().toString(), JAVA);
+        var kubernetes = LabKubernetes.of(paths, lab.fabric());
+        kubernetes.startControllers();
+        var operator = LabKubernetes.checkout().resolve("deploy/operator");
+        kubernetes.must("apply", "-f", operator.toString());
+        kubernetes.must(
+                "patch",
+                kubernetes.must("get", "fabrics", "-o", "name").strip(),
+                "--type=merge",
+                "-p",
+                "spec: { workloads: { image: 'localhost/selvedge:1' } }");
+        var server = lab.machine(lab.fabric().authority()).address();
+        for (var node : lab.fabric().members().keySet()) {
+            if (!node.equals(lab.fabric().authority())) {
+                Lab.delete(paths.enrolment(node));
+                Files.delete(paths.config(node));
+            }
+            kubernetes.folder().writeKubelet(node, server);
+            boot(node);
+        }
+    }
+
+    /** Starts a machine, and returns at once. */
+    void boot(String node) throws IOException {
+        var command =
+                List.of(
+                        "setsid",
+                        "unshare",
+                        "--mount",
+                        "--pid",
+                        "--uts",
+                        "--fork",
+                        "--kill-child",
+                        "--mount-proc",
+                        script(),
+                        "up",
+                        paths.root().toString(),
+                        JAVA,
+                        node,
+                        lab.machine(node).address().toString(),
+                        LabKubernetes.programs("kubelet").path("kubelet"));
+        new ProcessBuilder(paths.netns(node).enter(command))
+                .redirectInput(new File("/dev/null"))
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(paths.log(node).toFile()))
+                .redirectErrorStream(true)
+                .start();
+    }
+
+    /**
+     * Has the kubelets start the lab's pods, and gives their networks the names that the lab knows.
+     */
+    void pods(Duration patience) {
+        for (var pod : lab.topology().pods()) {
+            Exec.must(
+                    lab.kubectl(List.of("apply", "-f", "-")),
+"""
+apiVersion: v1
+kind: Pod
+metadata: { name: %s, namespace: default }
+spec:
+  nodeName: %s
+  automountServiceAccountToken: false
+  containers: [{ name: idle, image: "localhost/pause:1", args: [%s] }]
+"""
+                            .formatted(pod.name(), pod.node(), paths.netns(pod.name()).name()));
+        }
+        for (var pod : lab.topology().pods()) {
+            var netns = paths.netns(pod.name()).name();
+            if (!Await.until(patience, () -> processOf(netns).isPresent())) {
+                throw new LabException(
+                        "the pod %s does not run after %d s%n%s%s"
+                                .formatted(
+                                        pod.name(),
+                                        patience.toSeconds(),
+                                        Exec.run(
+                                                        lab.kubectl(
+                                                                List.of(
+                                                                        "get",
+                                                                        "events",
+                                                                        "-A",
+                                                                        "--field-selector=type=Warning")),
+                                                        "")
+                                                .out(),
+                                        LabBuilder.logs(lab)));
+            }
+            Exec.must(
+                    "ip",
+                    "netns",
+                    "attach",
+                    netns,
+                    Long.toString(processOf(netns).orElseThrow().pid()));
+        }
+    }
+
+    private static Optional<ProcessHandle> processOf(String netns) {
+        return ProcessHandle.allProcesses()
+                .filter(each ->
+                        each.info()
+                                .commandLine()
+                                .filter(line -> line.endsWith("wait " + netns))
+                                .isPresent())
+                .findFirst();
+    }
+
+    /** What the last container of Selvedge on a machine wrote; null before there was any. */
+    static @Nullable Path lastLog(Path machine) throws IOException {
+        var pods = machine.resolve("pods");
+        if (Files.notExists(pods)) {
+            return null;
+        }
+        try (var logs = Files.walk(pods)) {
+            return logs.filter(each -> each.resolveSibling("").endsWith("node"))
+                    .max(Comparator.comparingLong(each -> each.toFile().lastModified()))
+                    .orElse(null);
+        }
+    }
+
+    /** Once all processes of the lab have ended. */
+    static void tidy(LabPaths paths) {
+        if (areIn(paths)) {
+            Exec.run(List.of(script(), "tidy", paths.root().toString()), "");
+        }
+    }
+
+    private static String script() {
+        return LabKubernetes.checkout().resolve(SCRIPT).toAbsolutePath().normalize().toString();
+    }
+}
