@@ -13,4 +13,4 @@ spec:
 apiVersion: crd.projectcalico.org/v1
 kind: IPPool
 metadata: { name: default-ipv4-ippool }
-spec: { cidr: 10.244.0.0/16, vxlanMode: Always, natOutgoing: true }
+spec: { cidr: 10.244.0.0/16, ipipMode: Never, vxlanMode: Always, natOutgoing: true }

@@ -93,6 +93,17 @@ class CloudAgentIT {
                 var pod = lab.podAddress(ends.getLast() + "-a");
                 fabric.run(from + "-a", "fping", "-r8", pod);
                 fabric.run(from, "fping", "-r8", pod);
+                assertThat(
+                                fabric.run(
+                                        ends.getLast(),
+                                        "conntrack",
+                                        "-L",
+                                        "-s",
+                                        lab.podAddress(from + "-a"),
+                                        "-d",
+                                        pod))
+                        .as("it arrives with its own address")
+                        .isNotBlank();
                 fabric.run(
                         from + "-a",
                         "timeout",

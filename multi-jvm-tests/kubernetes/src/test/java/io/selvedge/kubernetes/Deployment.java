@@ -27,27 +27,8 @@ final class Deployment {
 
     /** As far as it says where pods are. */
     static void applyCalico(ControlPlane kubernetes) throws IOException {
-        for (var name : CALICO) {
-            var kind = name.startsWith("ippools") ? "IPPool" : "IPAMBlock";
-            kubernetes.apply(
-                    """
-                    apiVersion: apiextensions.k8s.io/v1
-                    kind: CustomResourceDefinition
-                    metadata: { name: %s }
-                    spec:
-                      group: crd.projectcalico.org
-                      scope: Cluster
-                      names: { kind: %s, plural: %s }
-                      versions:
-                      - name: v1
-                        served: true
-                        storage: true
-                        schema:
-                          openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true }
-                    """
-                            .formatted(name, kind, name.substring(0, name.indexOf('.'))));
-            kubernetes.kubectl("wait", "--for=condition=Established", "crd", name);
-        }
+        kubernetes.kubectl("apply", "-f", "calico.yaml");
+        kubernetes.kubectl("wait", "--for=condition=Established", "-f", "calico.yaml");
     }
 
     /** A pod of ours on a node, which no kubelet starts. */

@@ -16,7 +16,8 @@ import java.util.stream.Collectors;
 
 /**
  * Stands in for the CNI of a lab's cloud, where its Fabric names one: the devices, routes,
- * masquerade and conflist that Flannel or Calico would make for VXLAN, of IPv4.
+ * masquerade and conflist that Flannel or Calico would make for VXLAN, of IPv4. It masquerades as
+ * Flannel does, which spares least.
  */
 record CloudOverlay(LabPaths paths, LabTopology topology, Intent intent) {
 
@@ -45,7 +46,7 @@ record CloudOverlay(LabPaths paths, LabTopology topology, Intent intent) {
             Files.writeString(
                     paths.conflists(node.getKey()).resolve("10-" + cloud.cni() + ".conflist"),
 """
-{"cniVersion": "0.4.0", "name": "%s", "plugins": [{"type": "%s", "isGateway": true, "mtu": 1450,
+{"cniVersion": "0.4.0", "name": "%s", "plugins": [{"type": "%s", "isGateway": true, "hairpinMode": true, "mtu": 1450,
  "ipam": {"type": "host-local", "subnet": "%s", "routes": [{"dst": "0.0.0.0/0"}], "dataDir": "%s"}}]}
 """
                             .formatted(
@@ -89,7 +90,13 @@ record CloudOverlay(LabPaths paths, LabTopology topology, Intent intent) {
                         .map(Cidr::toString)
                         .collect(Collectors.joining(", "));
         netns.nft(
-                "table ip overlay { chain out { type nat hook postrouting priority srcnat; ip saddr %s ip daddr != { %s } masquerade; }; }\n"
+"""
+table ip overlay { chain out { type nat hook postrouting priority srcnat
+  ip saddr %1$s ip daddr { %2$s } return
+  ip daddr %1$s return
+  ip saddr { %2$s } masquerade
+}; }
+"""
                         .formatted(own, pods));
     }
 

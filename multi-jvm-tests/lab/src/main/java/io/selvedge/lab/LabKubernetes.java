@@ -103,6 +103,14 @@ final class LabKubernetes {
         var deploy = checkout().resolve("deploy");
         must("apply", "-f", deploy.resolve("crds").toString());
         must("apply", "-f", deploy.resolve("rbac").toString());
+        if (!Manifests.read(paths.intent()).names("IPPool").isEmpty()) {
+            must(
+                    "apply",
+                    "-f",
+                    checkout().resolve("multi-jvm-tests/kubernetes/calico.yaml").toString(),
+                    "-f",
+                    deploy.resolve("operator/calico.yaml").toString());
+        }
         must("wait", "--for=condition=Established", "crd", "--all");
         must("apply", "-f", deploy.resolve("admission").toString());
         must("apply", "-f", paths.intent().toString());

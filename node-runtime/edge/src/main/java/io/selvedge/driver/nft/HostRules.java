@@ -3,6 +3,7 @@
 package io.selvedge.driver.nft;
 
 import io.selvedge.plan.HostTranslation;
+import io.selvedge.plan.NodeDefaults;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.Planned;
 import io.selvedge.plan.Reason;
@@ -84,6 +85,17 @@ public record HostRules(String script) implements Resource {
                     leaving.append(
                             "%s daddr @far_%1$s %s snat %1$s to %s;"
                                     .formatted(ip, whose.replace("IP", ip), sender));
+                }
+                // Flannel masquerades all that passes through a node; the first translation is the
+                // only one.
+                for (var through :
+                        List.of(
+                                "oifname " + NodeDefaults.RELAY_DEVICE,
+                                "IP saddr @far_IP IP daddr @pods_IP")) {
+                    leaving.append(
+                            "%s meta mark & 0x4000 == 0 snat IP to IP saddr;"
+                                    .formatted(through)
+                                    .replace("IP", ip));
                 }
                 // By a NodePort here, an edge would come to another as the cloud does.
                 passing.append(
