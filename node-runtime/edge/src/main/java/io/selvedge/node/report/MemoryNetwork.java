@@ -32,7 +32,10 @@ public final class MemoryNetwork implements Transport.Opener {
             public void send(IpAddress to, Bytes datagram) {
                 var listener = listening.get(to);
                 if (listener != null && open.get() && !lost.test(datagram)) {
-                    listener.accept(own, datagram);
+                    // One at a time, as the one thread of a socket tells them.
+                    synchronized (listener) {
+                        listener.accept(own, datagram);
+                    }
                 }
             }
 

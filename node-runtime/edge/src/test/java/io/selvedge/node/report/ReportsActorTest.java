@@ -172,7 +172,9 @@ class ReportsActorTest {
     void anAcknowledgementOfWhoIsNoConnectorForgetsNothing() throws IOException {
         var edge = edge(disk, fabric.signer(1));
         edge.report(decisions(0, 5));
-        try (var stranger = network.open(fabric.address(0), (_, _) -> {})) {
+        var heard = new AtomicBoolean();
+        try (var stranger = network.open(fabric.address(0), (_, _) -> heard.set(true))) {
+            await("the edge listens").atMost(PATIENCE).untilTrue(heard);
             var key = fabric.signer(1).key();
             var welcome = new ReportMessage.Welcome(key, 1_000, 9, 0, false, Hlc.ZERO);
             var body = ReportMessageCodec.encode(welcome);
