@@ -36,7 +36,7 @@
     <test.classes>${project.build.directory}/test-classes</test.classes>
     <!-- Keeps libraries out of the log of all modules' tests. -->
     <quiet.tests>${maven.multiModuleProjectDirectory}/.mvn/tests</quiet.tests>
-    <argLine>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED -XX:+UseSerialGC ${test.compilers} -Dakka.stdout-loglevel=OFF -Djava.util.logging.config.file=${quiet.tests}/logging.properties -Dlogback.configurationFile=${quiet.tests}/logback-test.xml</argLine>
+    <argLine>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED -XX:+UseSerialGC -XX:+UseTransparentHugePages -Xlog:disable ${test.compilers} -Dakka.stdout-loglevel=OFF -Djava.util.logging.config.file=${quiet.tests}/logging.properties -Dlogback.configurationFile=${quiet.tests}/logback-test.xml</argLine>
     <project.build.outputTimestamp>2026-11-22T00:00:00Z</project.build.outputTimestamp>
 
     <!-- Akka 2.8.5 is the newest core whose change date has passed: never 2.8.6 or later. -->
@@ -502,6 +502,8 @@
           <compilerArgs>
             <arg>-Xlint:all,-processing,-serial,-classfile</arg>
             <arg>-Werror</arg>
+            <!-- Else a JVM makes classes for each shape of concatenation, at each start. -->
+            <arg>-XDstringConcat=inline</arg>
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
             <arg>-XDaddTypeAnnotationsToSymbol=true</arg>

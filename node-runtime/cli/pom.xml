@@ -61,7 +61,7 @@
       <plugin>
         <artifactId>maven-antrun-plugin</artifactId>
         <dependencies>
-          <dependency><groupId>org.ow2.asm</groupId><artifactId>asm</artifactId><version>${asm.version}</version></dependency>
+          <dependency><groupId>org.ow2.asm</groupId><artifactId>asm-commons</artifactId><version>${asm.version}</version></dependency>
         </dependencies>
         <executions>
           <execution>
@@ -76,6 +76,15 @@
                   <arg pathref="maven.plugin.classpath"/>
                   <arg value="${project.basedir}/src/build/LeanLibraries.java"/>
                   <arg value="${project.build.directory}/staged"/>
+                </exec>
+                <copy file="${project.build.directory}/${project.build.finalName}.jar" todir="${project.build.directory}/staged" overwrite="true"/>
+                <path id="own"><fileset dir="${project.build.directory}/staged" includes="*-${project.version}.jar"/></path>
+                <exec executable="${java.home}/bin/java" failonerror="true">
+                  <arg value="-XX:TieredStopAtLevel=1"/>
+                  <arg value="-cp"/>
+                  <arg pathref="maven.plugin.classpath"/>
+                  <arg value="${project.basedir}/src/build/OwnJars.java"/>
+                  <arg pathref="own"/>
                 </exec>
                 <!-- Class archives, which let the command line start in half the time, refuse Java 5. -->
                 <exec executable="${java.home}/bin/java" failonerror="true">

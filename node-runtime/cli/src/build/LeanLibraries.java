@@ -31,6 +31,7 @@ void main(String[] args) throws IOException {
     try (var edge = Files.newDirectoryStream(folder, "edge-*.jar");
             var signed = Files.newDirectoryStream(folder, "bc*.jar")) {
         for (var jar : edge) {
+            names.add(jar.getFileName().toString());
             names.addAll(classPath(jar));
         }
         signed.forEach(jar -> names.add(jar.getFileName().toString()));
@@ -92,13 +93,15 @@ static final class LeanClass extends ClassVisitor {
     @Override
     public MethodVisitor visitMethod(
             int access, String name, String type, String generic, String[] thrown) {
-        return new LeanMethod(super.visitMethod(access, name, type, generic, thrown));
+        return name.equals("$deserializeLambda$")
+                ? null
+                : new LeanMethod(super.visitMethod(access, name, type, generic, thrown));
     }
 }
 
 /**
- * Scala's lambdas can be serialized, which nobody does, and no class archive takes such ones: a node
- * would make seven hundred at each start.
+ * Scala's lambdas, and ours for Akka, can be serialized, which nobody does, and no class archive takes
+ * such ones: a node would make seven hundred at each start.
  */
 static final class LeanMethod extends MethodVisitor {
     private static final String METAFACTORY =

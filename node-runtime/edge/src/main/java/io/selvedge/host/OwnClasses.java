@@ -4,7 +4,8 @@ package io.selvedge.host;
 
 import java.io.IOException;
 import java.lang.classfile.ClassFile;
-import java.lang.classfile.constantpool.InvokeDynamicEntry;
+import java.lang.classfile.CodeModel;
+import java.lang.classfile.instruction.InvokeDynamicInstruction;
 import java.lang.constant.DirectMethodHandleDesc;
 import java.lang.constant.DynamicCallSiteDesc;
 import java.lang.invoke.MethodHandles;
@@ -50,14 +51,20 @@ public final class OwnClasses {
         }
     }
 
-    /** An archive takes only lambdas that were made. */
+    /**
+     * An archive takes only lambdas that were made, once for each place, while their outermost
+     * class was linked.
+     */
     private static void makeLambdas(Class<?> type) throws Throwable {
+        var _ = type.getNestHost().getDeclaredConstructors();
         var file = type.getName().substring(type.getPackageName().length() + 1) + ".class";
         try (var in = Objects.requireNonNull(type.getResourceAsStream(file))) {
             var lookup = MethodHandles.privateLookupIn(type, MethodHandles.lookup());
-            for (var constant : ClassFile.of().parse(in.readAllBytes()).constantPool()) {
-                if (constant instanceof InvokeDynamicEntry call) {
-                    make(call.asSymbol(), lookup);
+            for (var method : ClassFile.of().parse(in.readAllBytes()).methods()) {
+                for (var step : method.code().map(CodeModel::elementList).orElse(List.of())) {
+                    if (step instanceof InvokeDynamicInstruction call) {
+                        make(call.invokedynamic().asSymbol(), lookup);
+                    }
                 }
             }
         }
