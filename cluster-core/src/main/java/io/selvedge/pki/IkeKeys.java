@@ -75,4 +75,9 @@ public record IkeKeys(PrivateKey privateKey, IkeKey ikeKey) {
     public String toString() {
         return "IkeKeys[" + ikeKey + "]";
     }
+
+    /** The private half alone, which takes no arithmetic on the curve. */
+    public static PrivateKey privateOf(String pem) {
+        return Pkcs8.fromPem(pem, "EC");
+    }
 }

@@ -359,8 +359,8 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
     }
 
     private void believe(View view) {
-        lan.believe(view);
         believed.accept(view);
+        lan.believe(view);
     }
 
     private void send(IpAddress to, Bytes datagram) {

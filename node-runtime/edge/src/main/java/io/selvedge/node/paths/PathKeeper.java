@@ -48,7 +48,7 @@ public final class PathKeeper implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PathKeeper.class);
 
     /** Ticks between two looks at the path routes when nobody is said to have changed them. */
-    private static final int ROUTES_EVERY = 10;
+    private static final int ROUTES_EVERY = 30;
 
     /** Ticks between two questions to the IKE daemons while nothing happens. */
     private static final int DAEMONS_EVERY = 3;

@@ -32,6 +32,9 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
     private static final Logger LOG = LoggerFactory.getLogger(PathsActor.class);
     private static final Duration TICK = Duration.ofSeconds(1);
 
+    /** Peers of which a look costs less than waiting for it does, however busy the machine. */
+    private static final int FEW = 4;
+
     public sealed interface Command {}
 
     /** The machine holds this plan now: keep its paths. */
@@ -119,7 +122,7 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
     }
 
     private Behavior<Command> onLook() {
-        if (busy.getAsBoolean()) {
+        if (keeper.paths().size() > FEW && busy.getAsBoolean()) {
             keeper.hasten();
             return this;
         }

@@ -67,7 +67,7 @@ public record Identity(
 
     /** The private half of its IKE key. */
     public PrivateKey ikeKey() throws IOException {
-        return IkeKeys.fromPem(SecretFile.text(ikeKeyFile)).privateKey();
+        return IkeKeys.privateOf(SecretFile.text(ikeKeyFile));
     }
 
     private static Path present(Path enrolment, String name) {
