@@ -9,7 +9,6 @@ import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.Mandate;
 import io.selvedge.actors.named.NamedCommand;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 
 /**
@@ -37,14 +36,12 @@ public final class Confirmed {
         mandate = new Mandate(mandate.epoch(), mandate.revision() + changes);
     }
 
-    /** Those that are news; who is told them has confirmed nothing until it answers. */
-    public List<CommandEnvelope> news(List<CommandEnvelope> outgoing) {
-        var news =
-                outgoing.stream()
-                        .filter(envelope ->
-                                !wanted(envelope.command()).equals(wanted.get(envelope.to())))
-                        .toList();
-        news.forEach(envelope -> wanted.remove(envelope.to()));
+    /** Who is told news has confirmed nothing until it answers. */
+    boolean isNews(EntityId to, EntityCommand command) {
+        boolean news = !wanted(command).equals(wanted.get(to));
+        if (news) {
+            wanted.remove(to);
+        }
         return news;
     }
 

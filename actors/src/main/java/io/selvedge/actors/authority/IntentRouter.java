@@ -148,8 +148,13 @@ public final class IntentRouter {
 
     /** What the others hear; nothing while the directory is of another intent. */
     public Routes route(Directory directory) {
+        return route(directory, new Confirmed());
+    }
+
+    /** The same, less what they have confirmed. */
+    public Routes route(Directory directory, Confirmed confirmed) {
         return digest.equals(directory.digest())
-                ? new Routing(directory).routes()
+                ? new Routing(directory, confirmed).routes()
                 : new Routes(List.of(), List.of());
     }
 
@@ -190,11 +195,13 @@ public final class IntentRouter {
     /** One routing under way. */
     private final class Routing {
         private final Directory directory;
+        private final Confirmed confirmed;
         private final Map<String, Subject> present = new TreeMap<>();
         private final List<CommandEnvelope> outgoing = new ArrayList<>();
         private final List<String> problems = new ArrayList<>();
 
-        Routing(Directory directory) {
+        Routing(Directory directory, Confirmed confirmed) {
+            this.confirmed = confirmed;
             this.directory = directory;
             directory
                     .members()
@@ -309,6 +316,9 @@ public final class IntentRouter {
         }
 
         private void send(EntityId entity, EntityCommand command) {
+            if (!confirmed.isNews(entity, command)) {
+                return;
+            }
             if (Portions.size(command.toString()) <= Portions.SIZE) {
                 outgoing.add(new CommandEnvelope(entity, command));
             } else {

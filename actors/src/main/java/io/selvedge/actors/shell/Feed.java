@@ -173,9 +173,9 @@ public final class Feed {
         if (changes > 0) {
             return changes;
         }
-        var routes = router.route(directory);
+        var routes = router.route(directory, confirmed);
         problems.addAll(routes.problems());
-        return say(confirmed.news(routes.outgoing()), problems, confirmed::confirm);
+        return say(routes.outgoing(), problems, confirmed::confirm);
     }
 
     /** Read anew only when the first page tells of a change. */
