@@ -53,15 +53,15 @@ class AuthoritySettingsTest {
                                 Path.of("/s"),
                                 new ClusterSource(
                                         new ApiAccess(Path.of("/k")),
-                                        IntentKind.withoutServices(),
+                                        EnumSet.allOf(IntentKind.class),
                                         0.1)));
-        var all = "selvedge.node.authority.services = on\n";
-        var inPod = load(all + "selvedge.node.intent { kubernetes = in-cluster, " + rest).folders();
+        var less = "selvedge.node.authority.services = off\n";
+        var inPod =
+                load(less + "selvedge.node.intent { kubernetes = in-cluster, " + rest).folders();
         assertThat(inPod)
                 .extracting(AuthorityFolders::cluster)
                 .isEqualTo(
-                        new ClusterSource(
-                                new ApiAccess(null), EnumSet.allOf(IntentKind.class), 0.1));
+                        new ClusterSource(new ApiAccess(null), IntentKind.withoutServices(), 0.1));
         assertThatThrownBy(
                         () -> load("selvedge.node.intent { kubernetes = /k, folder = /f, " + rest))
                 .hasMessageContaining("keep one of the two");

@@ -19,6 +19,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Supplier;
 
 /**
@@ -68,11 +69,13 @@ final class KnownIntent {
     }
 
     void take(IntentKind kind, ServerNews news, Instant now) {
+        // What comes and goes all day never ends together; but Calico may, which somebody can
+        // confirm.
         if (kind.comesAndGoes()
-                && news instanceof ServerNews.Complete all
-                // Calico may be gone for good, which somebody can confirm.
-                && !(kind == IntentKind.BLOCK && all.objects().isEmpty())) {
-            of(kind).believe(all);
+                && kind != IntentKind.BLOCK
+                && news instanceof ServerNews.Complete(var version, var all)
+                && all.isEmpty()) {
+            of(kind).ignoreUpTo(version);
         } else {
             of(kind).take(news, now);
         }
@@ -192,17 +195,24 @@ final class KnownIntent {
         return number().isEmpty();
     }
 
-    /** Tells these doubts from all others; empty without any. */
+    /**
+     * Tells these doubts from all others; empty without any. Objects that come and go count by
+     * their kind, or it would change before anybody has typed it.
+     */
     private String number() {
-        var doubts = new ArrayList<String>();
+        var doubts = new TreeSet<String>();
         kinds.forEach((kind, known) ->
                 known.objects()
                         .forEach((name, object) -> {
                             if (object.doubt() != null) {
-                                doubts.add("%s %s %d".formatted(kind, name, object.version()));
+                                doubts.add(
+                                        kind.comesAndGoes()
+                                                ? kind + " " + known.doubtedAt()
+                                                : "%s %s %d"
+                                                        .formatted(kind, name, object.version()));
                             }
                         }));
-        return doubts.isEmpty() ? "" : HexFormat.of().toHexDigits(doubts.hashCode());
+        return doubts.isEmpty() ? "" : HexFormat.of().toHexDigits(doubts.toString().hashCode());
     }
 
     private KnownObjects of(IntentKind kind) {

@@ -38,6 +38,7 @@ final class KnownObjects {
     private Instant leavingSince = Instant.MAX;
     private Instant due = Instant.MAX;
     private long version;
+    private long doubtedAt;
 
     /** Why what the server says of an object does not count until somebody confirms it. */
     enum Doubt {
@@ -109,16 +110,14 @@ final class KnownObjects {
         }
     }
 
-    /**
-     * Takes the server's word, also after it has forgotten. That there is none at all is no news:
-     * what comes and goes all day never ends together.
-     */
-    void believe(ServerNews.Complete all) {
-        if (!all.objects().isEmpty()) {
-            objects.clear();
-            all.objects().forEach(object -> put(object, null));
-        }
-        version = all.version();
+    /** Goes on from a list that is no news. */
+    void ignoreUpTo(long listed) {
+        version = listed;
+    }
+
+    /** The version of the list that last put any in doubt. */
+    long doubtedAt() {
+        return doubtedAt;
     }
 
     /** When {@link #settle} has something to decide; {@link Instant#MAX} for never. */
@@ -241,6 +240,9 @@ final class KnownObjects {
     }
 
     private void doubt(Collection<String> gone, Doubt doubt) {
+        if (doubt == Doubt.WENT_BACK || !gone.isEmpty()) {
+            doubtedAt = version;
+        }
         gone.forEach(name -> objects.put(name, new Known(version, null, doubt)));
     }
 }

@@ -271,19 +271,20 @@ class KnownIntentTest {
         assertThat(errors()).isEmpty();
     }
 
-    /** Else the number that confirms the others would change all day. */
     @Test
-    void ofServicesAServerThatForgotIsBelieved() {
+    void servicesThatAServerForgotStayUnderOneNumberWhileOthersComeAndGo() {
         begin(100, 3);
         known.take(IntentKind.SERVICE, list(150, services(1, 20)), now);
         known.take(IntentKind.NODE, new ServerNews.Changed(node(4, 160)), now);
 
         known.take(IntentKind.NODE, list(120, nodes(1, 3)), now);
         known.take(IntentKind.SERVICE, list(120, services(3, 22)), now);
-        assertThat(errors()).singleElement().asString().startsWith("nodes: ");
+        assertThat(errors())
+                .anyMatch(error -> error.contains("stay as they were: shop/till1, shop/till2;"))
+                .anyMatch(error -> error.contains("do not count: shop/till21, shop/till22;"));
 
         var before = errors().getFirst();
-        known.take(IntentKind.SERVICE, new ServerNews.Deleted("shop/till3", 121), now);
+        known.take(IntentKind.SERVICE, new ServerNews.Deleted("shop/till21", 121), now);
         confirm(before, 122);
         assertThat(errors()).isEmpty();
         assertThat(whole().declarations()).hasSize(1 + 3 + 19);
