@@ -7,8 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.fabric8.kubernetes.api.model.Pod;
-import io.fabric8.kubernetes.client.Config;
-import io.fabric8.kubernetes.client.ConfigBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.selvedge.kube.model.ApiWrite;
@@ -48,11 +46,7 @@ class OperatorIT {
     private final ControlPlane kubernetes = KUBERNETES.get();
     private final KubernetesClient admin =
             new KubernetesClientBuilder()
-                    .withConfig(
-                            new ConfigBuilder(
-                                            Config.fromKubeconfig(kubernetes.kubeconfig().toFile()))
-                                    .withClientKeyAlgo("EC")
-                                    .build())
+                    .withConfig(new ApiAccess(kubernetes.kubeconfig()).config())
                     .build();
     private final PlayedNodes nodes = new PlayedNodes(admin);
     private final ClusterObjects objects = new ClusterObjects();
@@ -75,6 +69,8 @@ class OperatorIT {
                 "--force",
                 "--namespace=selvedge");
     }
+
+    OperatorIT() throws IOException {}
 
     @Test
     void allComesAsItIsWantedAndOneNodeAtATime() throws Exception {

@@ -5,13 +5,21 @@ package io.selvedge.kube.source;
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.ConfigBuilder;
 import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.selvedge.file.BoundedFile;
+import io.selvedge.file.SecretFile;
 import java.io.IOException;
+import java.io.StringReader;
 import java.net.ConnectException;
 import java.net.HttpURLConnection;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
+import java.util.Base64;
 import java.util.Objects;
+import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
+import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
+import org.bouncycastle.openssl.PEMParser;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,12 +44,34 @@ public record ApiAccess(@Nullable Path kubeconfig) {
                         : Config.fromKubeconfig(kubeconfig.toFile());
         // Who fails says so at once: when to try again is decided here.
         return new ConfigBuilder(found)
+                .withClientKeyAlgo(keyAlgorithm(found))
                 .withConnectionTimeout(CONNECT_MILLIS)
                 .withRequestTimeout(ANSWER_MILLIS)
                 .withRequestRetryBackoffLimit(0)
                 .withWatchReconnectLimit(0)
                 .withOnlyHttpWatches(true)
                 .build();
+    }
+
+    /** The client takes each key in PKCS #8 for one of RSA. */
+    private static String keyAlgorithm(Config config) throws IOException {
+        if (config.getClientKeyData() == null && config.getClientKeyFile() == null) {
+            return config.getClientKeyAlgo();
+        }
+        var text =
+                config.getClientKeyData() == null
+                        ? BoundedFile.text(Path.of(config.getClientKeyFile()), SecretFile.KEY_MAX)
+                        : new String(
+                                Base64.getMimeDecoder().decode(config.getClientKeyData()),
+                                StandardCharsets.UTF_8);
+        try (var pem = new PEMParser(new StringReader(text))) {
+            return pem.readObject() instanceof PrivateKeyInfo key
+                            && key.getPrivateKeyAlgorithm()
+                                    .getAlgorithm()
+                                    .equals(X9ObjectIdentifiers.id_ecPublicKey)
+                    ? "EC"
+                    : config.getClientKeyAlgo();
+        }
     }
 
     /** Whether what was sent is refused, and other objects may fare better. */
