@@ -11,7 +11,7 @@ hash curl faketime jq openssl
 selvedge=$PWD/selvedge
 lab() { "$selvedge" lab --lab chaos "$@"; }
 trap 'lab down' EXIT
-lab up -f examples/demo --kubernetes >/dev/null
+lab up -f examples/demo --kubernetes --no-operator >/dev/null
 cd /run/selvedge-lab/chaos/kubernetes
 
 inside=(ip netns exec selv-chaos-cloud1)

@@ -1,10 +1,12 @@
 #!/usr/bin/env bash
 # The operator with real kubelets, under ping (K2): all pods rolled, an image that does not start, a node in a
 # cut, bare pods, an agent that starts anew with no API; then a machine boots. Needs root.
-# IDLE=3600 then counts writes for so many seconds.
+# IDLE=3600 then counts writes for so many seconds. PLAYED=1 rolls on the stand-ins of 'lab up --kubernetes'.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-root=/run/selvedge-lab/roll programs="$(multi-jvm-tests/kubernetes/binaries kubelet)"
+root=/run/selvedge-lab/roll kind=kubelet
+[ -z "${PLAYED-}" ] || kind=
+programs="$(multi-jvm-tests/kubernetes/binaries $kind)"
 lab() { ./selvedge lab --lab roll "$@"; }
 on() { nsenter --net="/run/netns/selv-roll-$1" "${@:2}"; }
 k() { on cloud1 "$programs/kubectl" --kubeconfig=$root/kubernetes/admin.kubeconfig -n selvedge "$@"; }
@@ -20,6 +22,7 @@ pods() { # how many, their field, its value
 }
 images() { pods "$1" '.spec.containers[0].image' "$2"; }
 address() { k get pod -n default "$1" -o 'jsonpath={.status.podIP}'; }
+[ -n "$kind" ] || address() { on "$1" ip -4 -o address show eth0 | grep -oP 'inet \K[0-9.]+'; }
 answers() { on "$1" fping -q -r0 "$(address "$2")"; }
 ready() { on "$1" bash -c 'exec 3<>/dev/tcp/127.0.0.1/7950; printf "GET /healthz HTTP/1.1\r\n\r\n" >&3; grep -q "^HTTP.* 200" <&3'; }
 direct() { [[ "$(lab status)" != *relay* ]]; }
@@ -41,12 +44,13 @@ none_lost() { # one may be under way
 
 [ ! -e $root ] || { echo "a lab 'roll' is up: ./selvedge lab --lab roll down" >&2; exit 2; }
 trap '[ -n "${KEEP-}" ] || lab down' EXIT
-lab up -f examples/demo --kubelet --timeout 200s >/dev/null
+lab up -f examples/demo "--${kind:-kubernetes}" --timeout 200s >/dev/null
 await says "as wanted"; await direct
 ping_from edge1-a edge2-a; ping_from edge1-a cloud1-a; ping_from edge3-a edge4-a; ping_from cloud1-a edge4-a
 
 step "all pods are rolled, the operator's own too"
 want "image: 'localhost/selvedge:2'"; await images 5 :2; await says "as wanted"
+[ -n "$kind" ] || { none_lost; step "ALL HELD"; exit; } # stand-ins know no images
 step "an image that is no agent stops at the first node"
 want "image: 'localhost/pause:1'"; await images 1 pause:1
 for _ in $(seq 20); do images 4 :2 && says "of edge1" || fail "it went on"; sleep 1; done

@@ -2,7 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.acceptance;
 
+import io.selvedge.cli.Selvedge;
 import io.selvedge.lab.Exec;
+import io.selvedge.lab.Jvm;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,20 +26,10 @@ record ForkedSelvedge(Process process, Path output) {
      */
     static ForkedSelvedge start(List<String> within, Path output, String... arguments)
             throws IOException {
-        var dist = Path.of(System.getProperty("selvedge.dist", ""));
-        var staged = dist.resolve("selvedge.jar");
         var command = new ArrayList<>(within);
         // Whoever is started in the background ignores SIGINT, and so would all it starts.
         command.addAll(List.of("env", "--default-signal=INT"));
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
-        command.add("--sun-misc-unsafe-memory-access=allow");
-        command.add("-Dselvedge.dist=" + dist);
-        command.add("-cp");
-        command.add(
-                Files.exists(staged) ? staged.toString() : System.getProperty("java.class.path"));
-        command.add("io.selvedge.cli.Selvedge");
-        command.addAll(List.of(arguments));
+        command.addAll(Jvm.of(Selvedge.class.getName(), List.of(arguments)));
         var process =
                 new ProcessBuilder(command)
                         .directory(LabUnderTest.checkout().toFile())

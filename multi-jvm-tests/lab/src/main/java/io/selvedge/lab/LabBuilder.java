@@ -93,6 +93,9 @@ final class LabBuilder {
             new CloudOverlay(paths, topology, FolderEnroller.intent(paths)).lay();
             if (source == NodeConfig.Intent.KUBELETS) {
                 new LabKubelets(paths, lab).up();
+            } else if (source == NodeConfig.Intent.OPERATOR) {
+                LabKubernetes.of(paths, lab.fabric()).operate(paths, lab);
+                PlayedKubelet.start(paths, lab);
             } else {
                 topology.nodes().forEach(node -> lab.process(node.name()).start());
             }
@@ -150,6 +153,10 @@ final class LabBuilder {
             throw new LabException(String.join("\n", failures) + "\n" + logs(lab));
         }
         progress.print("pods: %d, by CNI".formatted(topology.pods().size()));
+        if (source == NodeConfig.Intent.OPERATOR) {
+            LabKubernetes.of(paths, lab.fabric()).awaitOperator(patience);
+            progress.print("the operator has placed all nodes; agents have joined by their tokens");
+        }
     }
 
     /** The last lines of each node whose pods do not reach all. */

@@ -61,15 +61,20 @@ public final class LabCommand extends CommandGroup {
             @Option(
                             names = "--kubernetes",
                             description = {
-                                "Keep the manifests in an API server, which the authority asks.",
+                                "Keep the manifests in an API server, and run the nodes where the operator places their pods.",
                                 "The first time, Go builds one within ten minutes."
                             })
                     boolean kubernetes,
             @Option(
+                            names = "--no-operator",
+                            description =
+                                    "With --kubernetes, start the nodes as on plain hosts: the API server only has the manifests.")
+                    boolean plain,
+            @Option(
                             names = "--kubelet",
                             description = {
                                 "With such an API server, give each node a real kubelet and containerd:",
-                                "the operator places the agents as pods, and they join by their tokens."
+                                "they run those pods, and the lab's own."
                             })
                     boolean kubelet,
             @Option(
@@ -84,8 +89,10 @@ public final class LabCommand extends CommandGroup {
         var session = LabSession.of(name, progress);
         if (kubelet) {
             session.withKubelets();
-        } else if (kubernetes) {
+        } else if (kubernetes && plain) {
             session.withKubernetes();
+        } else if (kubernetes) {
+            session.withOperator();
         }
         try (var _ = new Interruptible()) {
             var lab = session.up(path, (_, _) -> List.of(), patience);

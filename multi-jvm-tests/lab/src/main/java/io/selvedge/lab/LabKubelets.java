@@ -28,23 +28,11 @@ record LabKubelets(LabPaths paths, Lab lab) {
 
     void up() throws IOException {
         Exec.must(script(), "image", paths.root().toString(), JAVA);
-        var kubernetes = LabKubernetes.of(paths, lab.fabric());
-        kubernetes.startControllers();
-        var operator = LabKubernetes.checkout().resolve("deploy/operator");
-        kubernetes.must("apply", "-f", operator.toString());
-        kubernetes.must(
-                "patch",
-                kubernetes.must("get", "fabrics", "-o", "name").strip(),
-                "--type=merge",
-                "-p",
-                "spec: { workloads: { image: 'localhost/selvedge:1' } }");
-        var server = lab.machine(lab.fabric().authority()).address();
+        LabKubernetes.of(paths, lab.fabric()).operate(paths, lab);
         for (var node : lab.fabric().members().keySet()) {
             if (!node.equals(lab.fabric().authority())) {
-                Lab.delete(paths.enrolment(node));
                 Files.delete(paths.config(node));
             }
-            kubernetes.folder().writeKubelet(node, server);
             boot(node);
         }
     }

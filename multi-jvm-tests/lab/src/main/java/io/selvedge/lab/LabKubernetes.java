@@ -65,18 +65,42 @@ final class LabKubernetes {
         start(server);
     }
 
-    /** What makes pods of DaemonSets, and places them. */
-    void startControllers() throws IOException {
+    /** Has pods placed as in a cluster that was installed; agents have yet to join. */
+    void operate(LabPaths paths, Lab lab) throws IOException {
+        startControllers();
+        must("apply", "-f", checkout().resolve("deploy/operator").toString());
+        must(
+                "patch",
+                must("get", "fabrics", "-o", "name").strip(),
+                "--type=merge",
+                "-p",
+                "spec: { workloads: { image: 'localhost/selvedge:1' } }");
+        var authority = lab.fabric().authority();
+        for (var node : lab.fabric().members().keySet()) {
+            if (!node.equals(authority)) {
+                Lab.delete(paths.enrolment(node));
+            }
+            commands.cluster().writeKubelet(node, lab.machine(authority).address());
+        }
+    }
+
+    /** Once it can be spared, the operator replaces its own pod, which somebody else has made. */
+    void awaitOperator(Duration patience) {
+        must(
+                "wait",
+                "configmap/operator",
+                "--namespace=selvedge",
+                "--for=jsonpath={.data.state}=all pods are as wanted",
+                "--timeout=%ds".formatted(patience.toSeconds()));
+    }
+
+    private void startControllers() throws IOException {
         start(commands.controllers());
         start(commands.scheduler());
         var account = kubectl(List.of("get", "serviceaccount", "default"));
         if (!Await.until(PATIENCE, () -> Exec.run(account, "").code() == 0)) {
             Exec.must(account, "");
         }
-    }
-
-    ClusterFolder folder() {
-        return commands.cluster();
     }
 
     /** Ends both as a crash would. What was stored stays. */
@@ -119,7 +143,7 @@ final class LabKubernetes {
         commands.cluster().writeBearer(LabPaths.CLOUD, token.strip());
     }
 
-    String must(String... arguments) {
+    private String must(String... arguments) {
         return Exec.must(kubectl(List.of(arguments)), "");
     }
 

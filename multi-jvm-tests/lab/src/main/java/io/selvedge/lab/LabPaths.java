@@ -125,6 +125,11 @@ record LabPaths(Path base, String lab) {
         return node(node).resolve("node.conf");
     }
 
+    /** For the node's JVM, where its pod has arguments. */
+    Path options(String node) {
+        return node(node).resolve("pod.jvmoptions");
+    }
+
     Path log(String node) {
         return node(node).resolve("node.log");
     }

@@ -43,6 +43,12 @@ public final class LabSession {
         return this;
     }
 
+    /** Also has the operator place the nodes, as pods. */
+    public LabSession withOperator() {
+        source = NodeConfig.Intent.OPERATOR;
+        return this;
+    }
+
     /** Also has real kubelets run the nodes and their pods; waits while one is built. */
     public LabSession withKubelets() {
         LabKubernetes.programs("kubelet");

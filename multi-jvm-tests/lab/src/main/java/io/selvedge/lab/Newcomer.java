@@ -5,8 +5,6 @@ package io.selvedge.lab;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -61,19 +59,6 @@ record Newcomer(LabPaths paths, String authority, String name) {
 
     /** The command as the launcher runs it, in a namespace of the lab. */
     private static List<String> selvedge(Netns where, List<String> arguments) {
-        var command = new ArrayList<String>();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
-        command.add("--sun-misc-unsafe-memory-access=allow");
-        var dist = NodeProcess.dist();
-        boolean staged = dist != null && Files.exists(dist.resolve("selvedge.jar"));
-        command.add("-cp");
-        command.add(
-                staged
-                        ? dist + "/edge.jar:" + dist + "/selvedge.jar"
-                        : System.getProperty("java.class.path"));
-        command.add(MAIN);
-        command.addAll(arguments);
-        return where.enter(command);
+        return where.enter(Jvm.of(MAIN, arguments));
     }
 }

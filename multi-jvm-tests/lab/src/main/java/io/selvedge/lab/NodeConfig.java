@@ -14,11 +14,13 @@ final class NodeConfig {
         NOWHERE,
         FOLDER,
         KUBERNETES,
-        /** The same, and kubelets start the nodes. */
+        /** The same, and nodes run where the operator places their pods. */
+        OPERATOR,
+        /** The same, and real kubelets run these. */
         KUBELETS;
 
         boolean isKubernetes() {
-            return this == KUBERNETES || this == KUBELETS;
+            return this != NOWHERE && this != FOLDER;
         }
     }
 

@@ -59,7 +59,11 @@ public final class NodeProcess {
                             .formatted(node, enrolment, node));
         }
         var command = new ArrayList<>(List.of("setsid", "sh", "-c", UNIT, "unit"));
+        int java = command.size();
         command.addAll(program());
+        if (Files.exists(paths.options(node))) {
+            command.add(java + 1, "@" + paths.options(node));
+        }
         try {
             var builder = new ProcessBuilder(netns.enter(command));
             // One arena of malloc for all of the node's threads, as its unit file will say, too.

@@ -17,7 +17,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,7 +44,8 @@ record LargeCluster(Path manifests, Crowd crowd, Progress progress) implements B
 
     @Override
     public List<Figure> measure(Checkout build) {
-        var figures = new ArrayList<>(measure(build, "kubernetes", "--kubernetes"));
+        var figures =
+                new ArrayList<>(measure(build, "kubernetes", "--kubernetes", "--no-operator"));
         figures.addAll(measure(build, "folder"));
         return figures;
     }
@@ -95,8 +95,7 @@ record LargeCluster(Path manifests, Crowd crowd, Progress progress) implements B
         long all = records() + crowd.records();
         build.selvedge("lab", "--lab", NAME, "kill", CLOUD);
         var config = LabSession.authorityConfig(NAME);
-        Files.writeString(
-                config, "selvedge.node.authority.services = on\n", StandardOpenOption.APPEND);
+
         crowd.register(new RegistrationsFolder(config.resolveSibling("authority/registrations")));
         if (lab.hasKubernetes()) {
             var folder = Files.createDirectory(lab.files().resolve("crowd"));

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.lab;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Another process of this build, as the launcher would start it. */
+public final class Jvm {
+    private Jvm() {}
+
+    /** The command that runs a main class. */
+    public static List<String> of(String main, List<String> arguments) {
+        var command = new ArrayList<String>();
+        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.addAll(
+                List.of(
+                        "-XX:+UseSerialGC",
+                        "-XX:TieredStopAtLevel=1",
+                        "--sun-misc-unsafe-memory-access=allow"));
+        var dist = NodeProcess.dist();
+        if (dist != null && Files.exists(dist.resolve("selvedge.jar"))) {
+            command.addAll(
+                    List.of(
+                            "-XX:+UseCompactObjectHeaders",
+                            "-Xlog:disable",
+                            "-XX:SharedArchiveFile=" + dist + "/cli.jsa",
+                            "-Dselvedge.dist=" + dist,
+                            "-cp",
+                            dist + "/edge.jar:" + dist + "/selvedge.jar"));
+        } else {
+            command.addAll(List.of("-cp", System.getProperty("java.class.path")));
+        }
+        command.add(main);
+        command.addAll(arguments);
+        return command;
+    }
+}
