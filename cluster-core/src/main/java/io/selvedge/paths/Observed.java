@@ -2,11 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths;
 
+import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.PeerPlan.Daemon;
 import io.selvedge.plan.Plan;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
@@ -59,5 +62,20 @@ public record Observed(
             case RELAY -> relay;
             case DIRECT -> direct;
         };
+    }
+
+    /** The children of the relay's associations, by the fabric address of their peer. */
+    public Map<IpAddress, List<Association.Child>> relayChildren(Plan plan) {
+        var addresses = new HashMap<String, IpAddress>();
+        plan.peers().values().forEach(peer -> addresses.put(peer.name(), peer.address()));
+        var children = new HashMap<IpAddress, List<Association.Child>>();
+        for (var association : relay) {
+            var peer = addresses.get(Associations.peerOf(association.connection()));
+            if (peer != null) {
+                children.computeIfAbsent(peer, _ -> new ArrayList<>())
+                        .addAll(association.children());
+            }
+        }
+        return children;
     }
 }

@@ -15,6 +15,7 @@ import picocli.CommandLine.Command;
             AnswersCommand.class,
             RebootCommand.class,
             KubernetesCommand.class,
+            FloodCommand.class,
             JmhCommand.class
         },
         description = "Measure this build, alone or beside a former one.",

@@ -11,6 +11,7 @@ import io.selvedge.driver.ip.PathRouteDriver;
 import io.selvedge.driver.ip.ProbeNamespace;
 import io.selvedge.driver.nft.BootFilter;
 import io.selvedge.driver.nft.BootFilterDriver;
+import io.selvedge.driver.nft.FloodBrake;
 import io.selvedge.driver.nft.HostRulesDriver;
 import io.selvedge.driver.nft.NftDriver;
 import io.selvedge.driver.nft.PacketTrace;
@@ -86,7 +87,7 @@ public final class Installation {
             clear(new HostRulesDriver(host, settings.dataDir()));
             clear(new BootFilterDriver(settings.dataDir()));
             clear(new NftDriver(host, settings.dataDir()));
-            for (var table : List.of(PacketTrace.TABLE, Unanswered.TABLE)) {
+            for (var table : List.of(PacketTrace.TABLE, Unanswered.TABLE, FloodBrake.TABLE)) {
                 host.attempt(Map.of(), "", List.of("nft", "delete table " + table));
             }
         }

@@ -17,6 +17,7 @@ import io.selvedge.driver.ip.PodEcho;
 import io.selvedge.driver.ip.ProbeNamespace;
 import io.selvedge.driver.nft.BootFilter;
 import io.selvedge.driver.nft.BootFilterDriver;
+import io.selvedge.driver.nft.FloodBrake;
 import io.selvedge.driver.nft.HostRules;
 import io.selvedge.driver.nft.HostRulesDriver;
 import io.selvedge.driver.nft.NftDriver;
@@ -318,7 +319,7 @@ public final class Node implements AutoCloseable {
                             daemons.directBackend(),
                             new PathRouteDriver(new Commands(List.of())),
                             ledger,
-                            core,
+                            identity.grant().isConnector() ? core.andThen(brake()) : core,
                             (source, tos, answered) ->
                                     new FpingProber(
                                             new Commands(List.of()),
@@ -359,6 +360,15 @@ public final class Node implements AutoCloseable {
                             PRESSURE::isHigh,
                             core,
                             board));
+        }
+
+        private static Consumer<NodeInput> brake() {
+            var brake = new FloodBrake(new Commands(List.of()));
+            return input -> {
+                if (input instanceof NodeInput.PathsSeen(var plan, var observed, _)) {
+                    brake.look(() -> observed.relayChildren(plan), System.nanoTime() / 1_000_000);
+                }
+            };
         }
 
         private void onUnanswered(Runnable listener) {

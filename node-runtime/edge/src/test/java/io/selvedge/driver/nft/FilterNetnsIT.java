@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
 
 import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
 import io.selvedge.node.testing.NetworkNamespace;
+import io.selvedge.paths.Association;
 import io.selvedge.plan.Diff;
 import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.Planned;
@@ -18,6 +20,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -216,6 +221,56 @@ class FilterNetnsIT {
         assertThat(dropped("flood_dropped")).as("the other is heard").isEqualTo(dropped);
         assertThat(dropped("pair_dropped")).isZero();
         assertThat(driver().observe()).as("nothing to do").isEqualTo(standing);
+    }
+
+    @Test
+    void theTunnelOfWhoGoesOnFloodingIsSlowedUntilItIsCalm() {
+        var brake = new FloodBrake(node.commands());
+        for (int look = 0; look < 3; look++) {
+            assertThat(node.exec("nft list tables")).doesNotContain(FloodBrake.TABLE);
+            send("100.71.0.12", "100.71.0.11", 7946, 3_000);
+            brake.look(busyTunnels(look), look * FloodBrake.LOOK_MILLIS);
+        }
+        assertThat(brakedAfter("BBBB"))
+                .as("a tunnel that is only busy, behind the same NAT")
+                .isZero();
+        assertThat(brakedAfter("AAAA")).isBetween(1L, 3_000L - FloodBrake.PACKETS_PER_SECOND);
+
+        brake.look(busyTunnels(3), FloodBrake.CALM_MILLIS);
+        assertThat(node.exec("nft list tables")).contains(FloodBrake.TABLE);
+        brake.look(busyTunnels(4), 2 * FloodBrake.CALM_MILLIS);
+        assertThat(node.exec("nft list tables")).doesNotContain(FloodBrake.TABLE);
+    }
+
+    private static Supplier<Map<IpAddress, List<Association.Child>>> busyTunnels(int look) {
+        Function<String, List<Association.Child>> child =
+                spi ->
+                        List.of(
+                                new Association.Child(
+                                        1,
+                                        new TreeSet<>(),
+                                        new TreeSet<>(),
+                                        spi,
+                                        "",
+                                        3_000L * look,
+                                        0));
+        return () ->
+                Map.of(
+                        IpAddress.parse("100.71.0.12"),
+                        child.apply("41414141"),
+                        IpAddress.parse("100.71.0.13"),
+                        child.apply("42424242"));
+    }
+
+    private long brakedAfter(String spi) {
+        underlay.exec(
+                "bash",
+                "for ((i = 0; i < 3000; i++)); do printf "
+                        + spi
+                        + " >/dev/udp/192.0.2.1/4500; done");
+        return Long.parseLong(
+                node.exec("nft list table " + FloodBrake.TABLE)
+                        .replaceFirst("(?s).*?counter packets (\\d+).*", "$1"));
     }
 
     /** As fast as it can, whatever is answered. */

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.bench;
+
+import io.selvedge.lab.Progress;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code selvedge bench flood}: what one hostile node costs its connector. Needs root. */
+@Command(
+        name = "flood",
+        description = "What a connector spends on a valid node that floods it, by kind of message.",
+        footer = "  selvedge bench flood --rate 6000 --rounds 1")
+final class FloodCommand extends BenchmarkCommand {
+    @Option(
+            names = "--rate",
+            paramLabel = "N",
+            description = "Datagrams a second (default: ${DEFAULT-VALUE}).")
+    private int rate = 6_000;
+
+    @Override
+    Benchmark benchmark(Checkout current, Progress progress) {
+        if (rate < 1) {
+            throw new IllegalArgumentException("--rate must be 1 or more");
+        }
+        return new FloodedConnector(current.file("examples/demo"), rate, progress);
+    }
+}

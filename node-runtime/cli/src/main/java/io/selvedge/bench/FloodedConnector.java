@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.bench;
+
+import io.selvedge.bench.Figure.Unit;
+import io.selvedge.disk.AtomicFile;
+import io.selvedge.lab.Await;
+import io.selvedge.lab.Exec;
+import io.selvedge.lab.Interruptible;
+import io.selvedge.lab.Jvm;
+import io.selvedge.lab.Lab;
+import io.selvedge.lab.LabException;
+import io.selvedge.lab.LabSession;
+import io.selvedge.lab.Progress;
+import io.selvedge.model.Scope;
+import io.selvedge.node.settings.Identity;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+
+/**
+ * The demo's connector while a {@link Flooder} runs on one edge: what all its processes spend more,
+ * and how much later another edge hears of a change.
+ */
+record FloodedConnector(Path manifests, int rate, Progress progress) implements Benchmark {
+    private static final String NAME = "bench";
+    private static final String HOSTILE = "edge3";
+    private static final Duration SETTLING = Duration.ofSeconds(20);
+    private static final Duration WATCHED = Duration.ofSeconds(6);
+    private static final int CHANGES = 10;
+
+    @Override
+    public List<Figure> measure(Checkout build) {
+        try {
+            build.selvedge("lab", "--lab", NAME, "up", "-f", manifests.toString());
+            return measure(LabSession.of(NAME, progress).open());
+        } catch (IOException failed) {
+            throw new LabException("cannot flood: " + failed, failed);
+        } finally {
+            Interruptible.tidy(() -> build.selvedge("lab", "--lab", NAME, "down"));
+        }
+    }
+
+    private List<Figure> measure(Lab lab) throws IOException {
+        var connector =
+                new NetworkProcesses(
+                        Exec.must(
+                                        lab.netns("cloud1")
+                                                .command(List.of("readlink", "/proc/self/ns/net")),
+                                        "")
+                                .strip());
+        double usual = changes(lab).get(CHANGES / 2);
+        Await.pass(SETTLING);
+        double idle = spent(connector);
+        var figures = new ArrayList<Figure>();
+        var delays = new ArrayList<Double>();
+        for (var kind : Flooder.Kind.values()) {
+            var name = kind.name().toLowerCase(Locale.ROOT);
+            progress.print("%d a second: %s".formatted(rate, name));
+            var flooder = flood(lab, kind);
+            try {
+                if (figures.isEmpty()) {
+                    figures.add(
+                            new Figure(
+                                    "onset",
+                                    "more processor time, in the first seconds",
+                                    Unit.MILLISECONDS,
+                                    spent(connector) - idle));
+                }
+                figures.add(
+                        new Figure(
+                                name,
+                                "  from then on: " + name,
+                                Unit.MILLISECONDS,
+                                spent(connector) - idle));
+                delays.addAll(changes(lab));
+            } finally {
+                flooder.destroyForcibly();
+            }
+        }
+        Collections.sort(delays);
+        figures.add(
+                new Figure(
+                        "delayP99",
+                        "honest news come later, p99",
+                        Unit.SECONDS,
+                        delays.get(Math.ceilDiv(delays.size() * 99, 100) - 1) - usual));
+        return figures;
+    }
+
+    private Process flood(Lab lab, Flooder.Kind kind) throws IOException {
+        var command =
+                Jvm.of(
+                        Flooder.class.getName(),
+                        List.of(
+                                lab.files().resolve("nodes", HOSTILE, "node.conf").toString(),
+                                kind.name(),
+                                Integer.toString(rate)));
+        var flooder =
+                new ProcessBuilder(lab.netns(HOSTILE).command(command))
+                        .redirectError(ProcessBuilder.Redirect.INHERIT)
+                        .start();
+        if (flooder.getInputStream().read() < 0) {
+            throw new IOException("the flooder has ended");
+        }
+        return flooder;
+    }
+
+    private static double spent(NetworkProcesses node) {
+        var before = node.time();
+        long start = System.nanoTime();
+        Await.pass(WATCHED);
+        return node.time().minus(before).toMillis() * 1e9 / (System.nanoTime() - start);
+    }
+
+    /** Seconds from a changed manifest of the connector until an edge has its grant; sorted. */
+    private static List<Double> changes(Lab lab) throws IOException {
+        var file = lab.intentFolder().resolve("nodes.yaml");
+        var scope =
+                new Scope.OfNode(
+                        Identity.load(lab.files().resolve("nodes/cloud1/enrolment")).subject());
+        var seconds = new ArrayList<Double>();
+        for (int i = 0; i < CHANGES; i++) {
+            var before = held(lab, scope);
+            long start = System.nanoTime();
+            AtomicFile.write(
+                    file, Files.readString(file).replaceFirst("/zone: .*", "/zone: z" + start));
+            if (!Await.until(SETTLING, () -> !held(lab, scope).equals(before))) {
+                throw new LabException("a change had no effect within " + SETTLING);
+            }
+            seconds.add((System.nanoTime() - start) / 1e9);
+        }
+        Collections.sort(seconds);
+        return seconds;
+    }
+
+    private static Object held(Lab lab, Scope scope) {
+        var digests =
+                (Map<?, ?>) Objects.requireNonNull(lab.status("edge1")).document().get("digests");
+        return Objects.requireNonNull(Objects.requireNonNull(digests).get(scope.toString()));
+    }
+}

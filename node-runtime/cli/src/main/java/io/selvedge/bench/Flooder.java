@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.bench;
+
+import io.selvedge.fabric.gossip.SignedDatagram;
+import io.selvedge.fabric.record.Envelope;
+import io.selvedge.fabric.record.Sha256;
+import io.selvedge.model.Bytes;
+import io.selvedge.model.Hlc;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload;
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.Report;
+import io.selvedge.model.Reported;
+import io.selvedge.model.Scope;
+import io.selvedge.model.Version;
+import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeSettings;
+import io.selvedge.wire.GossipMessage;
+import io.selvedge.wire.ReportMessage;
+import io.selvedge.wire.ReportMessageCodec;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.DatagramChannel;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** A node with a valid key that says one kind of message, each time another, until it is killed. */
+final class Flooder {
+    /** More than a node remembers to have proven. */
+    private static final int DIFFERENT = 1_500;
+
+    private static final Scope FABRIC = new Scope.Fabric();
+
+    /** All that a connector reads. A hello ends the epoch that batches are of, so it comes last. */
+    enum Kind {
+        SUMMARY,
+        AGREED,
+        INTERESTS,
+        BUCKETS,
+        DIGESTS,
+        LISTING,
+        PUSH,
+        PULL,
+        BATCH,
+        HELLO
+    }
+
+    private Flooder() {}
+
+    /** Takes the node's settings, a kind, and how many a second; prints a line when it begins. */
+    public static void main(String[] arguments) throws IOException {
+        var settings = NodeSettings.load(Path.of(arguments[0]));
+        var self = Identity.load(settings.enrolment());
+        var kind = Kind.valueOf(arguments[1]);
+        long pause = TimeUnit.SECONDS.toNanos(1) / Integer.parseInt(arguments[2]);
+        var all =
+                IntStream.rangeClosed(1, DIFFERENT)
+                        .mapToObj(i -> datagram(self, kind, i).toArray())
+                        .toList();
+        var to =
+                at(
+                        connector(self),
+                        kind == Kind.BATCH || kind == Kind.HELLO
+                                ? settings.gatewayPort()
+                                : settings.controlPort());
+        try (var socket = DatagramChannel.open().bind(at(self.grant(), 0))) {
+            System.out.println(kind);
+            long start = System.nanoTime();
+            for (long sent = 0; socket.isOpen(); sent++) {
+                LockSupport.parkNanos(start + sent * pause - System.nanoTime());
+                socket.send(ByteBuffer.wrap(all.get((int) (sent % DIFFERENT))), to);
+            }
+        }
+    }
+
+    private static Bytes datagram(Identity self, Kind kind, int number) {
+        var brief = hash(GossipMessage.SHORT_SIZE, number);
+        var hash = hash(GossipMessage.HASH_SIZE, number);
+        var version = new Version(9, number);
+        Function<GossipMessage, Bytes> gossip =
+                message -> SignedDatagram.seal(self.signer(), message);
+        Function<ReportMessage, Bytes> report =
+                message ->
+                        Envelope.seal(
+                                Envelope.Kind.REPORTS,
+                                self.signer(),
+                                ReportMessageCodec.encode(message));
+        return switch (kind) {
+            case SUMMARY -> gossip.apply(new GossipMessage.Summary(brief, brief, brief));
+            case AGREED -> gossip.apply(new GossipMessage.Agreed(brief));
+            case INTERESTS ->
+                    gossip.apply(new GossipMessage.Interests(true, brief, null, null, Bytes.EMPTY));
+            case BUCKETS -> gossip.apply(new GossipMessage.Buckets(null, 1, 0, hash));
+            case DIGESTS ->
+                    gossip.apply(
+                            new GossipMessage.Digests(
+                                    null,
+                                    null,
+                                    List.of(new GossipMessage.ScopeDigest(FABRIC, hash))));
+            case LISTING ->
+                    gossip.apply(
+                            new GossipMessage.Listing(
+                                    FABRIC,
+                                    null,
+                                    null,
+                                    List.of(new GossipMessage.Held(hash, version, hash))));
+            case PUSH -> gossip.apply(new GossipMessage.Push(List.of(endpoint(self, version))));
+            case PULL ->
+                    gossip.apply(
+                            new GossipMessage.Pull(
+                                    FABRIC,
+                                    List.of(Sha256.of(self.records().getFirst().slot()), hash)));
+            case BATCH ->
+                    report.apply(
+                            new ReportMessage.Batch(
+                                    1,
+                                    number,
+                                    number,
+                                    List.of(
+                                            new Reported(
+                                                    Instant.now(),
+                                                    Hlc.ZERO,
+                                                    new Report.Gap(
+                                                            Report.Gap.Why.NO_ROOM,
+                                                            1,
+                                                            Hlc.ZERO)))));
+            case HELLO -> report.apply(new ReportMessage.Hello(number, 0));
+        };
+    }
+
+    private static Bytes endpoint(Identity self, Version version) {
+        var says =
+                new Payload.Endpoint(List.of(IpAddress.parse("192.168.0.2")), 500, "userspace", 1);
+        return self.signer()
+                .sign(self.subject(), new Scope.OfNode(self.subject()), version, says)
+                .bytes();
+    }
+
+    private static Bytes hash(int size, int number) {
+        return Bytes.of(ByteBuffer.allocate(size).putInt(number).array());
+    }
+
+    private static NodeGrant connector(Identity self) {
+        return self.records().stream()
+                .flatMap(record -> record.statement().stream())
+                .flatMap(said ->
+                        said.payload() instanceof NodeGrant grant && grant.isConnector()
+                                ? Stream.of(grant)
+                                : Stream.empty())
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private static InetSocketAddress at(NodeGrant node, int port) {
+        return new InetSocketAddress(node.fabricAddress().toString(), port);
+    }
+}

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.nft;
+
+import io.selvedge.driver.Commands;
+import io.selvedge.model.IpAddress;
+import io.selvedge.paths.Association;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Slows the tunnel of a node that goes on sending beyond its {@link SenderLimit}: what the filter
+ * drops of it has been decrypted by then. Its pods are slowed with it, until it was calm for a
+ * minute. Packets are told by their SPI (RFC 4303), which no neighbour behind its NAT shares.
+ * Blocks; owned by one thread.
+ */
+public final class FloodBrake {
+    public static final String TABLE = "inet selvedge-brake";
+
+    /** Above the {@link SenderLimit}, so that the filter sees whether the flood goes on. */
+    static final int PACKETS_PER_SECOND = 450;
+
+    /** Of these, those that the node reads; gossip gets by with as few. */
+    static final int DATAGRAMS_PER_SECOND = 5;
+
+    static final long LOOK_MILLIS = 2_000;
+    static final long CALM_MILLIS = 60_000;
+
+    private static final Logger LOG = LoggerFactory.getLogger(FloodBrake.class);
+    private static final Pattern DROPPED =
+            Pattern.compile("([0-9a-f]+[.:][0-9a-f.:]+) [^,{}]*packets (\\d+)");
+
+    private final Commands commands;
+    private final Map<IpAddress, Long> floodedAt = new TreeMap<>();
+    private Map<IpAddress, Long> received = Map.of();
+    private Map<IpAddress, Long> dropped = Map.of();
+    private long due = Long.MIN_VALUE;
+
+    /** Null at first: a former process may have left some. */
+    private @Nullable String rules;
+
+    public FloodBrake(Commands commands) {
+        this.commands = commands;
+    }
+
+    /**
+     * Asks the kernel only while a tunnel brings more than a node may say.
+     *
+     * @param tunnels by the fabric address of their peer
+     * @param millis of a clock that never jumps
+     */
+    public void look(Supplier<Map<IpAddress, List<Association.Child>>> tunnels, long millis) {
+        if (millis < due) {
+            return;
+        }
+        due = millis + LOOK_MILLIS;
+        try {
+            var standing = tunnels.get();
+            for (var flooder : flooders(busy(standing))) {
+                if (floodedAt.put(flooder, millis) == null) {
+                    LOG.warn(
+                            "{} floods, and its tunnel is slowed until it stops: see what runs there, or 'selvedge revoke' it",
+                            flooder);
+                }
+            }
+            floodedAt.values().removeIf(then -> millis - then > CALM_MILLIS);
+            keep(rules(standing));
+        } catch (IOException failed) {
+            LOG.warn("floods are not slowed now: {}", failed.getMessage());
+        }
+    }
+
+    private List<IpAddress> busy(Map<IpAddress, List<Association.Child>> tunnels) {
+        var before = received;
+        received = new HashMap<>();
+        tunnels.forEach((peer, children) ->
+                received.put(
+                        peer, children.stream().mapToLong(Association.Child::packetsIn).sum()));
+        return grown(before, received, SenderLimit.PER_SECOND * LOOK_MILLIS / 1_000);
+    }
+
+    private List<IpAddress> flooders(List<IpAddress> busy) throws IOException {
+        var before = dropped;
+        dropped = new HashMap<>();
+        if (!busy.isEmpty()) {
+            var set = SenderLimit.EXCEEDED + (busy.getFirst().isV6() ? 6 : 4);
+            DROPPED.matcher(commands.run("", "nft", "list set inet selvedge " + set))
+                    .results()
+                    .forEach(each ->
+                            dropped.put(
+                                    IpAddress.parse(each.group(1)), Long.valueOf(each.group(2))));
+            dropped.keySet().retainAll(busy);
+        }
+        return grown(before, dropped, 0);
+    }
+
+    private static List<IpAddress> grown(
+            Map<IpAddress, Long> before, Map<IpAddress, Long> now, long beyond) {
+        return now.entrySet().stream()
+                .filter(each ->
+                        each.getValue() - before.getOrDefault(each.getKey(), each.getValue())
+                                > beyond)
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    private String rules(Map<IpAddress, List<Association.Child>> tunnels) {
+        var text = new StringBuilder();
+        for (var flooder : floodedAt.keySet()) {
+            var spis =
+                    tunnels.getOrDefault(flooder, List.of()).stream()
+                            .map(child -> "0x" + child.spiIn())
+                            .toList();
+            if (!spis.isEmpty()) {
+                text.append(
+                        limit(
+                                "udp dport 4500 @th,64,32 { %s }"
+                                        .formatted(String.join(", ", spis)),
+                                PACKETS_PER_SECOND));
+            }
+            text.append(
+                    limit(
+                            "meta l4proto udp ip%s saddr %s"
+                                    .formatted(flooder.isV6() ? "6" : "", flooder),
+                            DATAGRAMS_PER_SECOND));
+        }
+        return text.toString();
+    }
+
+    private static String limit(String packets, int perSecond) {
+        return "%s limit rate over %d/second burst %2$d packets counter drop\n"
+                .formatted(packets, perSecond);
+    }
+
+    private void keep(String wanted) throws IOException {
+        if (!wanted.equals(rules)) {
+            var table =
+                    wanted.isEmpty()
+                            ? ""
+                            : "table %s { chain input { type filter hook input priority filter + 1;\n%s}\n}\n"
+                                    .formatted(TABLE, wanted);
+            commands.run(
+                    "add table %1$s\ndelete table %1$s\n%2$s".formatted(TABLE, table),
+                    "nft",
+                    "-f",
+                    "-");
+            rules = wanted;
+        }
+    }
+}
