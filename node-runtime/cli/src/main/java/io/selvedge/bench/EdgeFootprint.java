@@ -18,18 +18,17 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an edge takes of its machine when nothing happens: processor time in the second half of the
- * first minute after its lab converged, memory and jars at the end of it. The edge is the one with
- * the most peers.
+ * What an edge takes of its machine when nothing happens: memory a minute after its lab converged,
+ * and processor time in the minute from then on. The edge is the one with the most peers.
  *
  * @param manifests of the lab, the same for every build
  */
 record EdgeFootprint(Path manifests, Progress progress) implements Benchmark {
     private static final String NAME = "bench";
-    private static final Duration SETTLING = Duration.ofSeconds(30);
+    private static final Duration SETTLING = Duration.ofMinutes(1);
 
-    /** As long as a node leaves between two looks at its whole machine, so that one is in it. */
-    private static final Duration WATCHED = Duration.ofSeconds(30);
+    /** All that a node does at rest it does within this time, but for measuring MTUs. */
+    private static final Duration WATCHED = Duration.ofMinutes(1);
 
     @Override
     public List<Figure> measure(Checkout build) {
@@ -37,7 +36,7 @@ record EdgeFootprint(Path manifests, Progress progress) implements Benchmark {
             lab(build, "up", "-f", manifests.toString());
             var edge = edge(lab(build, "status", "-o", "json"));
             var network = lab(build, "exec", edge, "--", "readlink", "/proc/self/ns/net").strip();
-            progress.print("the lab has converged; " + edge + " is watched for a minute");
+            progress.print("the lab has converged; " + edge + " is watched for two minutes");
             Await.pass(SETTLING);
             return figures(new NetworkProcesses(network));
         } finally {
@@ -46,6 +45,10 @@ record EdgeFootprint(Path manifests, Progress progress) implements Benchmark {
     }
 
     private static List<Figure> figures(NetworkProcesses edge) {
+        var jvm = edge.jvm();
+        var rss = figure("rss", "memory of the JVM", Unit.BYTES, jvm.bytes("VmRSS"));
+        var anonymous = figure("anonymous", "  of it no file's", Unit.BYTES, jvm.bytes("RssAnon"));
+        var threads = figure("threads", "  its threads", Unit.PIECES, jvm.number("Threads"));
         var before = edge.time();
         long written = edge.writes();
         long start = System.nanoTime();
@@ -53,10 +56,6 @@ record EdgeFootprint(Path manifests, Progress progress) implements Benchmark {
         double seconds = (System.nanoTime() - start) / 1e9;
         var spent = edge.time().minus(before);
         double writes = (edge.writes() - written) / seconds;
-        var jvm = edge.jvm();
-        var rss = figure("rss", "memory of the JVM", Unit.BYTES, jvm.bytes("VmRSS"));
-        var anonymous = figure("anonymous", "  of it no file's", Unit.BYTES, jvm.bytes("RssAnon"));
-        var threads = figure("threads", "  its threads", Unit.PIECES, jvm.number("Threads"));
         var jars = Jars.of(jvm.id());
         return List.of(
                 rss,
