@@ -77,9 +77,9 @@ public final class Apart {
         var with = alone ? there : here;
         var joins = alone ? here : there;
         return with.communities().isEmpty()
-                ? "make both members of one Community: write one of %s.%s and %1$s.%s, and 'selvedge apply' it"
+                ? "make both members of one Community: write one of %s.%s and %1$s.%s, and 'selvedge apply' it, or 'kubectl apply' where Kubernetes has the manifests"
                         .formatted(cluster, here.name(), there.name())
-                : "make both members of one Community: 'selvedge get community %1$s -o yaml > new.yaml', add %2$s.%3$s there, 'selvedge apply -f new.yaml'"
+                : "make both members of one Community: 'selvedge get community %1$s -o yaml > new.yaml', add %2$s.%3$s there, 'selvedge apply -f new.yaml'; where Kubernetes has it, 'kubectl edit community %1$s'"
                         .formatted(with.communities().first(), cluster, joins.name());
     }
 

@@ -49,13 +49,14 @@ record Meaning(
         return new Meaning(
                 settings == null
                         ? "none"
-                        : "%s %s %s %s %d"
+                        : "%s %s %s %s %d %s"
                                 .formatted(
                                         settings.payload().cluster(),
                                         settings.payload().clusterCidrs(),
                                         settings.payload().serviceCidrs(),
                                         named(settings.payload().connectors().keySet(), names),
-                                        settings.payload().mtu()),
+                                        settings.payload().mtu(),
+                                        settings.payload().lanKey().hex()),
                 grants,
                 communities,
                 revoked);

@@ -10,6 +10,7 @@ import static io.selvedge.fabric.gossip.Statements.scope;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.fabric.gossip.Statements;
+import io.selvedge.fabric.node.LanAudience;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
@@ -54,6 +55,22 @@ class ClearanceTest {
                 .noneMatch(clearance::covers);
         assertThat(view.clearance(node(1)).covers(scope(16))).isFalse();
         assertThat(view.clearance(node(9)).covers(Statements.FABRIC)).as("not granted").isFalse();
+    }
+
+    @Test
+    void onALanOnlyMatesOfTheSiteReadANodeAndNobodyWhoIsRevoked() {
+        var around =
+                Statements.view(
+                        Statements.trusted(FIRST),
+                        granted(FIRST, 0),
+                        granted(FIRST, 1),
+                        granted(FIRST, 2),
+                        granted(FIRST, 3),
+                        granted(FIRST, 4, alone(4)),
+                        granted(FIRST, 16),
+                        Statements.revoked(FIRST, Statements.key(3)));
+
+        assertThat(LanAudience.of(node(1), around)).containsExactly(Statements.grant(2).ikeKey());
     }
 
     private static NodeGrant alone(int node) {
