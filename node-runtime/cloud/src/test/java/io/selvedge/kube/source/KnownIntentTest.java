@@ -273,8 +273,9 @@ class KnownIntentTest {
 
     @Test
     void servicesThatAServerForgotStayUnderOneNumberWhileOthersComeAndGo() {
+        known.take(IntentKind.SERVICE, list(90, services(1, 20)), now);
         begin(100, 3);
-        known.take(IntentKind.SERVICE, list(150, services(1, 20)), now);
+        known.take(IntentKind.SERVICE, new ServerNews.AsOf(150), now);
         known.take(IntentKind.NODE, new ServerNews.Changed(node(4, 160)), now);
 
         known.take(IntentKind.NODE, list(120, nodes(1, 3)), now);
