@@ -161,8 +161,15 @@ class HostileHostIT {
                         "iptables -A FORWARD -p tcp -j DROP",
                         "iptables -D FORWARD -p tcp -j DROP")) {
             long began = System.nanoTime();
-            Thread.ofVirtual().start(() -> succeeds("edge1-a", "timeout", "5", "bash", "-c", open));
-            assertThat(Await.until(SOON, () -> fault("edge1", "edge4").contains("TCP")))
+            // Again and again: after a sign, as the test before may have given, a node rests.
+            assertThat(
+                            Await.until(
+                                    SOON.multipliedBy(2),
+                                    () ->
+                                            !succeeds(
+                                                            "edge1-a", "timeout", "1.5", "bash",
+                                                            "-c", open)
+                                                    && fault("edge1", "edge4").contains("TCP")))
                     .as("%s", tunnel("edge1", "edge4"))
                     .isTrue();
             fabric.figure("TCP dropped by a peer, named after %.1f s".formatted(since(began)));

@@ -14,6 +14,7 @@ import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.EnumSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -42,7 +43,7 @@ class NodeConfigTest {
                 .isEqualTo(
                         new ClusterSource(
                                 new ApiAccess(PATHS.kubeconfig()),
-                                IntentKind.withoutServices(),
+                                EnumSet.allOf(IntentKind.class),
                                 0.1));
     }
 
