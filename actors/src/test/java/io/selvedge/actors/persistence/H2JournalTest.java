@@ -4,6 +4,11 @@ package io.selvedge.actors.persistence;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.persistence.jdbc.query.javadsl.JdbcReadJournal;
+import akka.persistence.query.Offset;
+import akka.persistence.query.PersistenceQuery;
+import com.typesafe.config.ConfigFactory;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import javax.sql.DataSource;
@@ -63,6 +68,39 @@ class H2JournalTest extends JournalContract {
             try (var rows = reader.executeQuery("SELECT COUNT(*) FROM written")) {
                 rows.next();
                 assertThat(rows.getInt(1)).isEqualTo(2);
+            }
+        }
+    }
+
+    /** Else an authority of 10,000 services spends half a core on hearing that nothing is new. */
+    @Test
+    void aPollForNewEventsReadsNoOldTags(@TempDir Path folder) throws Exception {
+        try (var journal = open(folder);
+                var connection = journal.reads().getConnection();
+                var statement = connection.createStatement()) {
+            statement.execute("SET QUERY_STATISTICS TRUE");
+            var kit =
+                    ActorTestKit.create(
+                            journal.settings()
+                                    .withFallback(
+                                            ConfigFactory.parseString(
+                                                    "akka.actor.provider = local"))
+                                    .withFallback(ConfigFactory.load()));
+            try {
+                PersistenceQuery.get(kit.system())
+                        .getReadJournalFor(JdbcReadJournal.class, JdbcReadJournal.Identifier())
+                        .currentEventsByTag("any", Offset.noOffset())
+                        .run(kit.system())
+                        .toCompletableFuture()
+                        .get();
+            } finally {
+                kit.shutdownTestKit();
+            }
+            try (var rows =
+                    statement.executeQuery(
+                            "SELECT SQL_STATEMENT FROM INFORMATION_SCHEMA.QUERY_STATISTICS WHERE SQL_STATEMENT LIKE 'select%event_tag%'")) {
+                assertThat(rows.next()).isTrue();
+                assertThat(rows.getString(1)).contains("\"event_id\" > ?", "\"event_id\" <= ?");
             }
         }
     }
