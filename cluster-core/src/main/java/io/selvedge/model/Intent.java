@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.model;
 
-import io.selvedge.model.Payload.ServiceSpec;
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -160,22 +160,34 @@ public record Intent(
         }
     }
 
-    /** A service as it is wanted. Its pods are named by the names of their nodes. */
+    /**
+     * A service as it is wanted.
+     *
+     * @param spec without pods
+     * @param podsByNode by the names of their nodes; under the empty name, what runs on none
+     */
     public record ServiceIntent(
-            String namespace,
-            String name,
-            List<IpAddress> clusterIps,
-            SortedSet<ServiceSpec.Port> ports,
-            int affinitySeconds,
-            ServiceSpec.Distribution distribution,
-            SortedMap<String, SortedSet<String>> podsByNode) {
+            ServiceSpec spec, SortedMap<String, SortedSet<ServiceSpec.Pod>> podsByNode) {
         public ServiceIntent {
-            clusterIps = List.copyOf(clusterIps);
-            ports = Collections.unmodifiableSortedSet(new TreeSet<>(ports));
-            var copy = new TreeMap<String, SortedSet<String>>();
+            var copy = new TreeMap<String, SortedSet<ServiceSpec.Pod>>();
             podsByNode.forEach((node, pods) ->
                     copy.put(node, Collections.unmodifiableSortedSet(new TreeSet<>(pods))));
             podsByNode = Collections.unmodifiableSortedMap(copy);
         }
+
+        public int pods() {
+            return podsByNode.values().stream().mapToInt(Set::size).sum();
+        }
+    }
+
+    /** The same with its services as they are published: large ones in {@link ServiceParts}. */
+    public Intent inParts() {
+        var parts = new TreeMap<>(services);
+        services.forEach((id, service) -> {
+            if (service.pods() > ServiceParts.FIRST) {
+                parts.putAll(ServiceParts.cut(id, service));
+            }
+        });
+        return new Intent(fabric, nodes, communities, parts);
     }
 }

@@ -16,6 +16,8 @@ public record RecordType(int number) implements Comparable<RecordType> {
     public static final RecordType TRUST_BUNDLE = new RecordType(7);
     public static final RecordType ROSTER = new RecordType(8);
     public static final RecordType SERVICE_SPEC = new RecordType(9);
+    public static final RecordType LOCAL_PODS = new RecordType(10);
+    public static final RecordType LINKS = new RecordType(11);
 
     @Override
     public int compareTo(RecordType other) {
@@ -34,6 +36,8 @@ public record RecordType(int number) implements Comparable<RecordType> {
             case 7 -> "TrustBundle";
             case 8 -> "Roster";
             case 9 -> "ServiceSpec";
+            case 10 -> "LocalPods";
+            case 11 -> "Links";
             default -> "type-" + number;
         };
     }

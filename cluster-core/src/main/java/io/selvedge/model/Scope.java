@@ -2,6 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.model;
 
+import java.util.List;
+import java.util.stream.IntStream;
+
 /** Who keeps a record: nodes subscribe to scopes, and digests are per scope. */
 public sealed interface Scope extends Comparable<Scope> {
     /** Trust, settings and revocations: every node. */
@@ -28,8 +31,26 @@ public sealed interface Scope extends Comparable<Scope> {
         }
     }
 
-    /** Those that reach a service, by its {@code namespace/name}. */
+    /**
+     * One of the {@link #SHELVES} that all nodes keep services on. Before edges served any, each
+     * service had a scope of its own, by {@code namespace/name}: such ones remain on cloud nodes.
+     */
     record OfService(String name) implements Scope {
+        /** Enough that a change digests little, and few enough to be announced in one datagram. */
+        public static final List<OfService> SHELVES =
+                IntStream.range(0, 32).mapToObj(shelf -> new OfService("#" + shelf)).toList();
+
+        /**
+         * The number of the shelf of a service, by {@code namespace/name}, and of all its parts.
+         */
+        public static int shelf(String service) {
+            return Math.floorMod(ServiceParts.serviceOf(service).hashCode(), SHELVES.size());
+        }
+
+        public static OfService of(String service) {
+            return SHELVES.get(shelf(service));
+        }
+
         @Override
         public String toString() {
             return "service:" + name;
@@ -42,6 +63,10 @@ public sealed interface Scope extends Comparable<Scope> {
         public String toString() {
             return "node:" + node;
         }
+    }
+
+    default boolean isShelf() {
+        return this instanceof OfService && OfService.SHELVES.contains(this);
     }
 
     static Scope parse(String text) {

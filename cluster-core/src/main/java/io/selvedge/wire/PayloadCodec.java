@@ -10,15 +10,20 @@ import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Links;
+import io.selvedge.model.LocalPods;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Role;
+import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.wire.proto.CommunityProto;
 import io.selvedge.wire.proto.ConnectorProto;
 import io.selvedge.wire.proto.EndpointProto;
 import io.selvedge.wire.proto.FabricSettingsProto;
+import io.selvedge.wire.proto.LinksProto;
+import io.selvedge.wire.proto.LocalPodsProto;
 import io.selvedge.wire.proto.NodeGrantProto;
 import io.selvedge.wire.proto.ObservationProto;
 import io.selvedge.wire.proto.RevocationProto;
@@ -50,7 +55,9 @@ final class PayloadCodec {
                     case Payload.Revocation revocation -> TrustCodec.revocation(revocation);
                     case Payload.TrustBundle bundle -> TrustCodec.bundle(bundle);
                     case Payload.Roster roster -> TrustCodec.roster(roster);
-                    case Payload.ServiceSpec service -> ServiceCodec.service(service);
+                    case ServiceSpec service -> ServiceCodec.service(service);
+                    case LocalPods pods -> ServiceCodec.pods(pods);
+                    case Links links -> ServiceCodec.links(links);
                 };
         return Bytes.of(proto.toByteArray());
     }
@@ -67,6 +74,8 @@ final class PayloadCodec {
             case 7 -> TrustCodec.bundle(TrustBundleProto.parseFrom(bytes));
             case 8 -> TrustCodec.roster(RosterProto.parseFrom(bytes));
             case 9 -> ServiceCodec.service(ServiceSpecProto.parseFrom(bytes));
+            case 10 -> ServiceCodec.pods(LocalPodsProto.parseFrom(bytes));
+            case 11 -> ServiceCodec.links(LinksProto.parseFrom(bytes));
             default -> null;
         };
     }

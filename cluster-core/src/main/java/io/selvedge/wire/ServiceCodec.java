@@ -2,30 +2,62 @@
 // Copyright the Selvedge authors
 package io.selvedge.wire;
 
-import io.selvedge.model.Payload.ServiceSpec;
-import io.selvedge.model.Payload.ServiceSpec.Distribution;
-import io.selvedge.model.Payload.ServiceSpec.Pod;
-import io.selvedge.model.Payload.ServiceSpec.Port;
+import io.selvedge.model.Bytes;
+import io.selvedge.model.Links;
+import io.selvedge.model.LocalPods;
+import io.selvedge.model.LocalPods.Claim;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.ServiceSpec.Condition;
+import io.selvedge.model.ServiceSpec.Distribution;
+import io.selvedge.model.ServiceSpec.Nearness;
+import io.selvedge.model.ServiceSpec.Options;
+import io.selvedge.model.ServiceSpec.Pod;
+import io.selvedge.model.ServiceSpec.Port;
+import io.selvedge.model.ServiceSpec.Traits;
+import io.selvedge.model.Subject;
+import io.selvedge.model.Version;
+import io.selvedge.wire.proto.LinksProto;
+import io.selvedge.wire.proto.LocalPodProto;
+import io.selvedge.wire.proto.LocalPodsProto;
 import io.selvedge.wire.proto.ServicePodProto;
 import io.selvedge.wire.proto.ServicePortProto;
 import io.selvedge.wire.proto.ServiceSpecProto;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 
-/** What records say of services, to bytes and back. */
+/** What records say of services, their pods and the ways to them, to bytes and back. */
 final class ServiceCodec {
     private static final int PORT_MAX = 0xffff;
+
+    /** By their numbers on the wire. */
+    private static final List<Condition> CONDITIONS =
+            List.of(Condition.READY, Condition.DRAINING, Condition.UNREADY);
+
+    private static final List<Claim> CLAIMS =
+            List.of(Claim.RUNNING, Claim.READY, Claim.UNREADY, Claim.GONE);
 
     private ServiceCodec() {}
 
     static ServiceSpecProto service(ServiceSpec service) {
+        var options = service.options();
         var proto =
                 ServiceSpecProto.newBuilder()
                         .setNamespace(service.namespace())
                         .setName(service.name())
                         .addAllClusterIps(WireFields.addresses(service.clusterIps()))
                         .setAffinitySeconds(service.affinitySeconds())
-                        .setDistribution(service.distribution().toString());
+                        .setDistribution(service.distribution().toString())
+                        .setInternalLocal(options.internalLocal())
+                        .setExternalLocal(options.externalLocal())
+                        .setUnreadyServe(options.unreadyServe())
+                        .setExternalName(options.externalName());
         service.ports().forEach(port -> proto.addPorts(port(port)));
         service.pods().forEach(pod -> proto.addPods(pod(pod)));
+        options.selector().forEach((label, value) -> proto.addSelector(label).addSelector(value));
+        options.nearness().forEach(step -> proto.addNearness(step.toString()));
         return proto.build();
     }
 
@@ -40,8 +72,36 @@ final class ServiceCodec {
                         proto.getAffinitySeconds(),
                         0,
                         Integer.MAX_VALUE),
-                distribution(proto.getDistribution()),
-                WireFields.set("service.pods", proto.getPodsList(), (_, one) -> pod(one)));
+                // One that only newer versions know falls back to the plainest.
+                proto.getDistribution().equals("nearest")
+                        ? Distribution.NEAREST
+                        : Distribution.EVEN,
+                WireFields.set("service.pods", proto.getPodsList(), (_, one) -> pod(one)),
+                options(proto));
+    }
+
+    private static Options options(ServiceSpecProto proto) throws MalformedRecord {
+        var pairs = WireFields.list("service.selector", proto.getSelectorList(), WireFields::text);
+        if (pairs.size() % 2 != 0) {
+            throw new MalformedRecord("service.selector", "has no value for " + pairs.getLast());
+        }
+        var selector = new TreeMap<String, String>();
+        for (int i = 0; i < pairs.size(); i += 2) {
+            selector.put(pairs.get(i), pairs.get(i + 1));
+        }
+        var nearness = new ArrayList<Nearness>();
+        for (var step : proto.getNearnessList()) {
+            Stream.of(Nearness.values())
+                    .filter(known -> known.toString().equals(step))
+                    .forEach(nearness::add);
+        }
+        return new Options(
+                selector,
+                nearness,
+                proto.getInternalLocal(),
+                proto.getExternalLocal(),
+                proto.getUnreadyServe(),
+                WireFields.text("service.external_name", proto.getExternalName()));
     }
 
     private static ServicePortProto port(Port port) {
@@ -64,22 +124,119 @@ final class ServiceCodec {
     }
 
     private static ServicePodProto pod(Pod pod) {
-        return ServicePodProto.newBuilder()
-                .setNode(pod.node().toString())
-                .setName(pod.name())
-                .build();
+        var traits = pod.traits();
+        var proto =
+                ServicePodProto.newBuilder()
+                        .setNode(Objects.toString(pod.node(), ""))
+                        .setName(pod.name())
+                        .setAddress(
+                                WireFields.string(
+                                        pod.address() == null
+                                                ? Bytes.EMPTY
+                                                : pod.address().bytes()))
+                        .setCondition(CONDITIONS.indexOf(traits.condition()))
+                        .setZone(traits.zone())
+                        .setHostname(traits.hostname())
+                        .addAllForNodes(traits.forNodes())
+                        .addAllForZones(traits.forZones());
+        traits.targets()
+                .forEach((name, port) ->
+                        proto.addTargets(
+                                ServicePortProto.newBuilder().setName(name).setTargetPort(port)));
+        return proto.build();
     }
 
     private static Pod pod(ServicePodProto proto) throws MalformedRecord {
+        var targets = new TreeMap<String, Integer>();
+        for (var target : proto.getTargetsList()) {
+            targets.put(
+                    WireFields.text("service.pods.targets.name", target.getName()),
+                    WireFields.number(
+                            "service.pods.targets.target_port",
+                            target.getTargetPort(),
+                            0,
+                            PORT_MAX));
+        }
         return new Pod(
-                WireFields.subject("service.pods.node", proto.getNode()),
-                WireFields.name("service.pods.name", proto.getName()));
+                proto.getNode().isEmpty()
+                        ? null
+                        : WireFields.subject("service.pods.node", proto.getNode()),
+                WireFields.text("service.pods.name", proto.getName()),
+                proto.getAddress().isEmpty()
+                        ? null
+                        : WireFields.address("service.pods.address", proto.getAddress()),
+                new Traits(
+                        numbered(CONDITIONS, proto.getCondition(), Condition.UNREADY),
+                        WireFields.text("service.pods.zone", proto.getZone()),
+                        WireFields.text("service.pods.hostname", proto.getHostname()),
+                        WireFields.list(
+                                "service.pods.for_nodes",
+                                proto.getForNodesList(),
+                                WireFields::text),
+                        WireFields.list(
+                                "service.pods.for_zones",
+                                proto.getForZonesList(),
+                                WireFields::text),
+                        targets));
     }
 
-    /** One that only newer versions know falls back to the plainest. */
-    private static Distribution distribution(String name) {
-        return name.equals(Distribution.NEAREST.toString())
-                ? Distribution.NEAREST
-                : Distribution.EVEN;
+    static LocalPodsProto pods(LocalPods pods) {
+        var proto = LocalPodsProto.newBuilder().setUnheard(pods.unheard());
+        for (var entry : pods.entries()) {
+            proto.addEntries(
+                    LocalPodProto.newBuilder()
+                            .setService(entry.service())
+                            .setPod(entry.pod())
+                            .setAddress(WireFields.string(entry.address().bytes()))
+                            .setClaim(CLAIMS.indexOf(entry.claim()))
+                            .setBasisEpoch(entry.basis().epoch())
+                            .setBasisSequence(entry.basis().sequence())
+                            .setSince(entry.since()));
+        }
+        return proto.build();
+    }
+
+    static LocalPods pods(LocalPodsProto proto) throws MalformedRecord {
+        return new LocalPods(
+                WireFields.set("pods.entries", proto.getEntriesList(), (_, one) -> entry(one)),
+                proto.getUnheard());
+    }
+
+    private static LocalPods.Entry entry(LocalPodProto proto) throws MalformedRecord {
+        return new LocalPods.Entry(
+                WireFields.name("pods.service", proto.getService()),
+                WireFields.name("pods.pod", proto.getPod()),
+                WireFields.address("pods.address", proto.getAddress()),
+                numbered(CLAIMS, proto.getClaim(), Claim.RUNNING),
+                new Version(
+                        WireFields.count("pods.basis_epoch", proto.getBasisEpoch()),
+                        WireFields.count("pods.basis_sequence", proto.getBasisSequence())),
+                Math.min(WireFields.count("pods.since", proto.getSince()), 1L << 40));
+    }
+
+    static LinksProto links(Links links) {
+        var proto = LinksProto.newBuilder();
+        links.distances().forEach((peer, far) -> proto.addPeers(peer.toString()).addDistances(far));
+        return proto.build();
+    }
+
+    static Links links(LinksProto proto) throws MalformedRecord {
+        WireFields.number(
+                "links.distances",
+                proto.getDistancesCount(),
+                proto.getPeersCount(),
+                proto.getPeersCount());
+        var distances = new TreeMap<Subject, Integer>();
+        for (int i = 0; i < proto.getPeersCount(); i++) {
+            distances.put(
+                    WireFields.subject("links.peers", proto.getPeers(i)),
+                    WireFields.number(
+                            "links.distances", proto.getDistances(i), 0, Links.DISTANCE_MAX));
+        }
+        return new Links(distances);
+    }
+
+    private static <T> T numbered(List<T> all, int number, T ofNewerVersions) {
+        return number >= 0 && number < all.size() ? all.get(number) : ofNewerVersions;
     }
 }

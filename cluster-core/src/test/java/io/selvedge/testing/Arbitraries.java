@@ -14,10 +14,13 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Limits;
+import io.selvedge.model.Links;
+import io.selvedge.model.LocalPods;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
+import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
 import java.util.ArrayList;
@@ -32,16 +35,18 @@ import net.jqwik.api.Combinators;
 /** Made-up values of the model, for properties. */
 public final class Arbitraries {
     private static final Map<Class<?>, Arbitrary<Payload>> PAYLOADS =
-            Map.of(
-                    Payload.FabricSettings.class, any(fabricSettings()),
-                    Payload.NodeGrant.class, any(nodeGrants()),
-                    Payload.Community.class, any(communities()),
-                    Payload.Endpoint.class, any(endpoints()),
-                    Payload.Observation.class, any(observations()),
-                    Payload.Revocation.class, any(revocations()),
-                    Payload.TrustBundle.class, any(trustBundles()),
-                    Payload.Roster.class, any(rosters()),
-                    Payload.ServiceSpec.class, any(services()));
+            Map.ofEntries(
+                    Map.entry(Payload.FabricSettings.class, any(fabricSettings())),
+                    Map.entry(Payload.NodeGrant.class, any(nodeGrants())),
+                    Map.entry(Payload.Community.class, any(communities())),
+                    Map.entry(Payload.Endpoint.class, any(endpoints())),
+                    Map.entry(Payload.Observation.class, any(observations())),
+                    Map.entry(Payload.Revocation.class, any(revocations())),
+                    Map.entry(Payload.TrustBundle.class, any(trustBundles())),
+                    Map.entry(Payload.Roster.class, any(rosters())),
+                    Map.entry(ServiceSpec.class, any(services())),
+                    Map.entry(LocalPods.class, any(localPods())),
+                    Map.entry(Links.class, any(links())));
 
     private Arbitraries() {}
 
@@ -195,20 +200,73 @@ public final class Arbitraries {
                         new Payload.Roster(publication, count - 1, count, live));
     }
 
-    public static Arbitrary<Payload.ServiceSpec> services() {
+    public static Arbitrary<ServiceSpec> services() {
         var port =
                 Combinators.combine(names(), names(), ports(), ports(), integers().between(0, 9))
-                        .as(Payload.ServiceSpec.Port::new);
-        var pod = Combinators.combine(subjects(), names()).as(Payload.ServiceSpec.Pod::new);
+                        .as(ServiceSpec.Port::new);
+        var targets =
+                net.jqwik.api.Arbitraries.maps(texts(), ports()).ofMaxSize(2).map(TreeMap::new);
+        var few = names().list().ofMaxSize(2);
+        var traits =
+                Combinators.combine(
+                                net.jqwik.api.Arbitraries.of(ServiceSpec.Condition.class),
+                                texts(),
+                                texts(),
+                                few,
+                                few,
+                                targets)
+                        .as(ServiceSpec.Traits::new);
+        var pod =
+                Combinators.combine(
+                                subjects().injectNull(0.2),
+                                texts(),
+                                addresses().injectNull(0.2),
+                                traits)
+                        .as(ServiceSpec.Pod::new);
+        var flags = net.jqwik.api.Arbitraries.of(false, true);
+        var options =
+                Combinators.combine(
+                                net.jqwik.api.Arbitraries.maps(names(), texts())
+                                        .ofMaxSize(2)
+                                        .map(TreeMap::new),
+                                net.jqwik.api.Arbitraries.of(ServiceSpec.Nearness.class)
+                                        .list()
+                                        .ofMaxSize(3),
+                                flags,
+                                flags,
+                                flags,
+                                texts())
+                        .as(ServiceSpec.Options::new);
         return Combinators.combine(
                         names(),
                         names(),
                         addresses().list().ofMaxSize(2),
                         sets(port),
                         integers().between(0, 86_400),
-                        net.jqwik.api.Arbitraries.of(Payload.ServiceSpec.Distribution.class),
-                        sets(pod))
-                .as(Payload.ServiceSpec::new);
+                        net.jqwik.api.Arbitraries.of(ServiceSpec.Distribution.class),
+                        sets(pod),
+                        options)
+                .as(ServiceSpec::new);
+    }
+
+    private static Arbitrary<LocalPods> localPods() {
+        var entry =
+                Combinators.combine(
+                                names(),
+                                names(),
+                                addresses(),
+                                net.jqwik.api.Arbitraries.of(LocalPods.Claim.class),
+                                ports().map(number -> new Version(1, number)),
+                                ports())
+                        .as(LocalPods.Entry::new);
+        return Combinators.combine(sets(entry), net.jqwik.api.Arbitraries.of(false, true))
+                .as(LocalPods::new);
+    }
+
+    private static Arbitrary<Links> links() {
+        return net.jqwik.api.Arbitraries.maps(subjects(), integers().between(1, Links.DISTANCE_MAX))
+                .ofMaxSize(4)
+                .map(distances -> new Links(new TreeMap<>(distances)));
     }
 
     private static Arbitrary<Payload> any(Arbitrary<? extends Payload> payloads) {

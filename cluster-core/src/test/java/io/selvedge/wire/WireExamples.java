@@ -10,19 +10,22 @@ import io.selvedge.model.Hlc;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Limits;
+import io.selvedge.model.Links;
+import io.selvedge.model.LocalPods;
 import io.selvedge.model.Payload;
-import io.selvedge.model.Payload.ServiceSpec;
 import io.selvedge.model.Payload.TrustBundle.Authority;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.Report;
 import io.selvedge.model.Reported;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
+import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -45,7 +48,19 @@ final class WireExamples {
                 revocation(),
                 trustBundle(),
                 roster(),
-                service());
+                service(),
+                new LocalPods(
+                        new TreeSet<>(
+                                List.of(
+                                        new LocalPods.Entry(
+                                                "shop/till",
+                                                "till-0",
+                                                address("10.244.1.7"),
+                                                LocalPods.Claim.GONE,
+                                                new Version(1, 3),
+                                                1_798_000_000))),
+                        true),
+                new Links(new TreeMap<>(Map.of(EDGE1, 3))));
     }
 
     private static Payload trustBundle() {
@@ -68,7 +83,8 @@ final class WireExamples {
                 new TreeSet<>(List.of(new ServiceSpec.Port("http", "TCP", 80, 8080, 30080))),
                 600,
                 ServiceSpec.Distribution.NEAREST,
-                new TreeSet<>(List.of(new ServiceSpec.Pod(EDGE1, "till-0"))));
+                new TreeSet<>(List.of(new ServiceSpec.Pod(EDGE1, "till-0", null, null))),
+                null);
     }
 
     private static Payload roster() {

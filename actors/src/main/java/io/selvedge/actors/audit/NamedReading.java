@@ -8,7 +8,7 @@ import static io.selvedge.actors.audit.EventReading.said;
 import io.selvedge.actors.entity.Mandate;
 import io.selvedge.actors.named.NamedEvent;
 import io.selvedge.model.Payload.Community;
-import io.selvedge.model.Payload.ServiceSpec;
+import io.selvedge.model.ServiceSpec;
 import org.jspecify.annotations.Nullable;
 
 /** What Communities and services decided. */

@@ -9,6 +9,7 @@ import io.selvedge.actors.audit.FabricStatus.Service;
 import io.selvedge.actors.audit.FabricStatus.Tunnel;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.model.Role;
+import io.selvedge.model.ServiceParts;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -16,6 +17,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +34,7 @@ final class StatusAssembly {
     private final Map<String, Stood> wanted = new TreeMap<>();
     private final Map<String, List<End>> ends = new TreeMap<>();
     private final List<Stood> communities = new ArrayList<>();
-    private final List<Service> services = new ArrayList<>();
+    private final SortedMap<String, Service> services = new TreeMap<>();
     private Fact.@Nullable OfFabric fabric;
 
     void add(Stood stood) {
@@ -47,7 +49,11 @@ final class StatusAssembly {
                             .add(new End(reporter, health, detail, stood.since()));
             case Fact.OfCommunity _ -> communities.add(stood);
             case Fact.OfService(var ips, var ports, var pods) ->
-                    services.add(new Service(id, stood.since(), ips, ports, pods));
+                    services.merge(
+                            ServiceParts.serviceOf(id),
+                            new Service(
+                                    ServiceParts.serviceOf(id), stood.since(), ips, ports, pods),
+                            StatusAssembly::whole);
         }
     }
 
@@ -67,7 +73,7 @@ final class StatusAssembly {
                         .flatMap(this::community)
                         .sorted(Comparator.comparing(Community::name))
                         .toList(),
-                services.stream().sorted(Comparator.comparing(Service::name)).toList());
+                List.copyOf(services.values()));
     }
 
     private Stream<Node> node(Stood stood) {
@@ -146,5 +152,15 @@ final class StatusAssembly {
 
     private Fact.@Nullable OfNode node(String subject) {
         return wanted.get(subject) instanceof Stood(_, _, Fact.OfNode node) ? node : null;
+    }
+
+    private static Service whole(Service part, Service other) {
+        var newer = part.since().isAfter(other.since()) ? part : other;
+        return new Service(
+                part.name(),
+                newer.since(),
+                newer.clusterIps(),
+                newer.ports(),
+                part.pods() + other.pods());
     }
 }

@@ -25,8 +25,9 @@ import io.selvedge.model.Intent.CommunityIntent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.Payload.Community;
-import io.selvedge.model.Payload.ServiceSpec;
+import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
+import io.selvedge.wire.RecordCodec;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -87,10 +88,10 @@ public final class IntentRouter {
             SortedSet<String> revoked,
             IntentDigests digests,
             int portion) {
-        this.intent = intent;
+        this.intent = intent.inParts();
         this.revoked = Collections.unmodifiableSortedSet(new TreeSet<>(revoked));
         this.keys = Collections.unmodifiableSortedMap(new TreeMap<>(keys));
-        this.digest = digests.of(intent, this.keys);
+        this.digest = digests.of(this.intent, this.keys);
         this.portion = portion;
     }
 
@@ -156,6 +157,13 @@ public final class IntentRouter {
         return digest.equals(directory.digest())
                 ? new Routing(directory, confirmed).routes()
                 : new Routes(List.of(), List.of());
+    }
+
+    /** Of a service by its bytes: its words are long, and there may be thousands to measure. */
+    private static int size(EntityCommand command) {
+        return command instanceof NamedCommand.Declare(_, ServiceSpec spec)
+                ? 2 * RecordCodec.payload(spec).size()
+                : Portions.size(command.toString());
     }
 
     private static String tooLarge(String kind, String name) {
@@ -293,33 +301,20 @@ public final class IntentRouter {
         }
 
         private void route(String name, ServiceIntent service) {
-            var pods = new TreeSet<ServiceSpec.Pod>();
+            var pods = new ArrayList<ServiceSpec.Pod>();
             service.podsByNode()
-                    .forEach((node, names) -> {
-                        var subject = present.get(node);
-                        if (subject != null) {
-                            names.forEach(pod -> pods.add(new ServiceSpec.Pod(subject, pod)));
-                        }
-                    });
+                    .forEach(
+                            (node, own) -> own.forEach(pod -> pods.add(pod.on(present.get(node)))));
             send(
                     new EntityId(EntityKind.SERVICE, name),
-                    new NamedCommand.Declare(
-                            directory.mandate(),
-                            new ServiceSpec(
-                                    service.namespace(),
-                                    service.name(),
-                                    service.clusterIps(),
-                                    service.ports(),
-                                    service.affinitySeconds(),
-                                    service.distribution(),
-                                    pods)));
+                    new NamedCommand.Declare(directory.mandate(), service.spec().withPods(pods)));
         }
 
         private void send(EntityId entity, EntityCommand command) {
             if (!confirmed.isNews(entity, command)) {
                 return;
             }
-            if (Portions.size(command.toString()) <= Portions.SIZE) {
+            if (size(command) <= Portions.SIZE) {
                 outgoing.add(new CommandEnvelope(entity, command));
             } else {
                 var kind = entity.kind().name();

@@ -7,9 +7,8 @@ import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Intent.PodPool;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Payload.ServiceSpec.Distribution;
-import io.selvedge.model.Payload.ServiceSpec.Port;
 import io.selvedge.model.Role;
+import io.selvedge.model.ServiceSpec;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
@@ -172,33 +171,23 @@ public sealed interface Declaration {
     /**
      * A service of Kubernetes; one without addresses is known by its pods alone.
      *
-     * @param ports a pod may listen elsewhere: its EndpointSlice says so
+     * @param spec without pods, which may listen on other ports: their EndpointSlice says so
+     * @param prefers its {@code trafficDistribution}: a node, a zone, or all
      */
     record OfService(
-            String namespace,
-            String name,
+            ServiceSpec spec,
             SourcePlace place,
             List<Located<IpAddress>> clusterIps,
-            SortedSet<Port> ports,
-            int affinitySeconds,
-            Distribution distribution)
+            ServiceSpec.Nearness prefers)
             implements Declaration {
         @Override
         public String title() {
-            return "Service " + id();
-        }
-
-        String id() {
-            return namespace + "/" + name;
-        }
-
-        List<IpAddress> addresses() {
-            return clusterIps.stream().map(Located::value).toList();
+            return "Service " + spec.id();
         }
 
         @Override
         public Object content() {
-            return List.of(values(clusterIps), ports, affinitySeconds, distribution);
+            return List.of(spec, prefers);
         }
     }
 
@@ -207,31 +196,32 @@ public sealed interface Declaration {
      *
      * @param service as {@code namespace/name}
      * @param ports on which they listen, by the names of the service's ports
+     * @param podsByNode as {@link io.selvedge.model.Intent.ServiceIntent} has them
      */
     record OfEndpoints(
             String id,
             SourcePlace place,
             String service,
             SortedMap<String, Integer> ports,
-            SortedSet<ServicePod> pods)
+            SortedMap<String, SortedSet<ServiceSpec.Pod>> podsByNode)
             implements Declaration {
         @Override
         public String title() {
             return "EndpointSlice " + id;
         }
 
+        int size() {
+            return podsByNode.values().stream().mapToInt(Set::size).sum();
+        }
+
         @Override
         public Object content() {
-            return List.of(service, ports, pods);
-        }
-    }
-
-    /** A pod, by the names of its node and its own. */
-    record ServicePod(String node, String name) implements Comparable<ServicePod> {
-        @Override
-        public int compareTo(ServicePod other) {
-            int byNode = node.compareTo(other.node);
-            return byNode != 0 ? byNode : name.compareTo(other.name);
+            return List.of(
+                    service,
+                    ports,
+                    podsByNode.entrySet().stream()
+                            .map(node -> List.of(node.getKey(), List.copyOf(node.getValue())))
+                            .toList());
         }
     }
 

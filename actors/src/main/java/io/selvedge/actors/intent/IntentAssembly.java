@@ -22,6 +22,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -110,11 +111,31 @@ public final class IntentAssembly {
 
     private void checkAddresses() {
         var byAddress = new HashMap<IpAddress, OfService>();
+        var byNodePort = new HashMap<String, OfService>();
         for (var service : objects.all(OfService.class)) {
             for (var address : service.clusterIps()) {
                 var before = byAddress.putIfAbsent(address.value(), service);
                 if (before != null && objects.stands(before)) {
                     objects.refuse(service, Misfits.sameAddress(address, before));
+                }
+            }
+            for (var port : service.spec().ports()) {
+                var before =
+                        port.nodePort() == 0
+                                ? null
+                                : byNodePort.putIfAbsent(
+                                        port.protocol() + port.nodePort(), service);
+                if (before != null && objects.stands(before)) {
+                    objects.refuse(
+                            service,
+                            service.place()
+                                    .error(
+                                            "nodePort %d is that of %s, at %s"
+                                                    .formatted(
+                                                            port.nodePort(),
+                                                            before.title(),
+                                                            before.place().brief()),
+                                            "give it another"));
                 }
             }
         }
@@ -231,21 +252,29 @@ public final class IntentAssembly {
                 objects.good());
     }
 
-    /** Those that can be reached: by an address in the Fabric's prefixes, or headless by pods. */
+    /**
+     * Those that can be reached: by an address in the Fabric's prefixes, or by their name alone.
+     */
     private SortedMap<String, ServiceIntent> services(OfFabric fabric) {
         var room = new Room(fabric);
-        var pods = new ServicePods(objects.all(OfEndpoints.class));
+        var pods =
+                new ServicePods(
+                        objects.all(OfEndpoints.class),
+                        name ->
+                                Optional.ofNullable(node(name))
+                                        .map(node -> node.node().zone())
+                                        .orElse(""));
         var services = new TreeMap<String, ServiceIntent>();
         var outside = new ArrayList<OfService>();
         for (var service : objects.all(OfService.class)) {
-            var inside = service.addresses().stream().filter(room::reaches).toList();
+            var inside = service.spec().clusterIps().stream().filter(room::reaches).toList();
             if (inside.size() < service.clusterIps().size()) {
                 outside.add(service);
             }
             var intent = pods.intent(service, inside);
             boolean isHeadless = service.clusterIps().isEmpty();
-            if (isHeadless ? !intent.podsByNode().isEmpty() : !inside.isEmpty()) {
-                services.put(service.id(), intent);
+            if (isHeadless || !inside.isEmpty()) {
+                services.put(service.spec().id(), intent);
             }
         }
         if (!outside.isEmpty()) {

@@ -74,7 +74,10 @@ final class Misfits {
     /** One error for all, as they have one cause. */
     static ManifestError outOfReach(Room room, List<OfService> services) {
         var first = services.getFirst();
-        var outside = first.addresses().stream().filter(address -> !room.reaches(address)).toList();
+        var outside =
+                first.spec().clusterIps().stream()
+                        .filter(address -> !room.reaches(address))
+                        .toList();
         return room.fabric()
                 .place()
                 .error(

@@ -6,24 +6,32 @@ import io.selvedge.actors.intent.Declaration.OfEndpoints;
 import io.selvedge.actors.intent.Declaration.OfService;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Payload.ServiceSpec.Port;
+import io.selvedge.model.ServiceSpec.Nearness;
+import io.selvedge.model.ServiceSpec.Pod;
+import io.selvedge.model.ServiceSpec.Port;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /** Which pods belong to each service, as its EndpointSlices say. */
 final class ServicePods {
     private final Map<String, List<OfEndpoints>> slices;
+    private final UnaryOperator<String> zones;
 
-    ServicePods(Collection<OfEndpoints> slices) {
+    /**
+     * @param zones of nodes, by their names; empty for none
+     */
+    ServicePods(Collection<OfEndpoints> slices, UnaryOperator<String> zones) {
         this.slices = slices.stream().collect(Collectors.groupingBy(OfEndpoints::service));
+        this.zones = zones;
     }
 
     /**
@@ -32,60 +40,66 @@ final class ServicePods {
      * @param addresses those of its own that count
      */
     ServiceIntent intent(OfService service, List<IpAddress> addresses) {
-        var own = slices.getOrDefault(service.id(), List.of());
-        var targets = targets(own);
-        var pods = new TreeMap<String, SortedSet<String>>();
-        own.stream()
-                .filter(slice -> agree(slice.ports(), targets))
-                .flatMap(slice -> slice.pods().stream())
-                .forEach(pod ->
-                        pods.computeIfAbsent(pod.node(), _ -> new TreeSet<>()).add(pod.name()));
+        var own = slices.getOrDefault(service.spec().id(), List.of());
         var ports = new TreeSet<Port>();
-        for (var port : service.ports()) {
-            int target = targets.getOrDefault(port.name(), port.targetPort());
+        for (var port : service.spec().ports()) {
+            // Where most listen, so that few have to say it.
+            int target =
+                    own.stream()
+                            .filter(slice -> slice.ports().containsKey(port.name()))
+                            .max(
+                                    Comparator.comparingInt(OfEndpoints::size)
+                                            .thenComparing(slice ->
+                                                    slice.ports().getOrDefault(port.name(), 0)))
+                            .map(slice -> slice.ports().get(port.name()))
+                            .orElse(port.targetPort());
             ports.add(new Port(port.name(), port.protocol(), port.port(), target, port.nodePort()));
         }
-        return new ServiceIntent(
-                service.namespace(),
-                service.name(),
-                addresses,
-                ports,
-                service.affinitySeconds(),
-                service.distribution(),
-                pods);
+        var prefers =
+                own.stream().anyMatch(ServicePods::hasHints) ? Nearness.ALL : service.prefers();
+        var pods = new TreeMap<String, SortedSet<Pod>>();
+        for (var slice : own) {
+            var targets = targets(slice, ports);
+            slice.podsByNode()
+                    .forEach((node, all) ->
+                            all.forEach(pod ->
+                                    pods.computeIfAbsent(node, _ -> new TreeSet<>())
+                                            .add(told(pod, node, targets, prefers))));
+        }
+        return new ServiceIntent(service.spec().reachedBy(addresses, ports), pods);
     }
 
-    /**
-     * Where most of its pods listen. Others do so while the name of a port changes its number: a
-     * record has one number for all, and these are left out meanwhile.
-     */
-    private static SortedMap<String, Integer> targets(List<OfEndpoints> slices) {
-        var pods = new HashMap<SortedMap<String, Integer>, Integer>();
-        slices.forEach(slice -> pods.merge(slice.ports(), slice.pods().size(), Integer::sum));
-        var mostFirst =
-                pods.entrySet().stream()
-                        .sorted(
-                                Comparator
-                                        .<Map.Entry<SortedMap<String, Integer>, Integer>>
-                                                comparingInt(Map.Entry::getValue)
-                                        .thenComparing(ports -> ports.getKey().toString())
-                                        .reversed())
-                        .map(Map.Entry::getKey)
-                        .toList();
-        var targets = new TreeMap<String, Integer>();
-        for (var ports : mostFirst) {
-            if (agree(ports, targets)) {
-                targets.putAll(ports);
+    private static SortedMap<String, Integer> targets(OfEndpoints slice, Collection<Port> ports) {
+        var others = new TreeMap<String, Integer>();
+        for (var port : slice.ports().isEmpty() ? List.<Port>of() : ports) {
+            int target = slice.ports().getOrDefault(port.name(), 0);
+            if (target != port.targetPort()) {
+                others.put(port.name(), target);
             }
         }
-        return targets;
+        return others;
     }
 
-    /** Whether no port has two numbers; a pod need not have each port of its service. */
-    private static boolean agree(Map<String, Integer> ports, Map<String, Integer> targets) {
-        return ports.entrySet().stream()
-                .allMatch(port ->
-                        port.getValue()
-                                .equals(targets.getOrDefault(port.getKey(), port.getValue())));
+    /** In a folder no controller gives the hints that a service asks for. */
+    private Pod told(Pod pod, String node, SortedMap<String, Integer> targets, Nearness prefers) {
+        if (targets.isEmpty() && prefers == Nearness.ALL) {
+            return pod;
+        }
+        var traits = pod.traits().listening(targets);
+        if (prefers != Nearness.ALL) {
+            var zone = traits.zone().isEmpty() ? zones.apply(node) : traits.zone();
+            traits =
+                    traits.hinted(
+                            prefers == Nearness.NODE && !node.isEmpty() ? List.of(node) : List.of(),
+                            zone.isEmpty() ? List.of() : List.of(zone));
+        }
+        return new Pod(null, pod.name(), pod.address(), traits);
+    }
+
+    private static boolean hasHints(OfEndpoints slice) {
+        return slice.podsByNode().values().stream()
+                .flatMap(Set::stream)
+                .map(Pod::traits)
+                .anyMatch(traits -> !traits.forNodes().isEmpty() || !traits.forZones().isEmpty());
     }
 }

@@ -32,6 +32,7 @@ import io.selvedge.model.RecordKey;
 import io.selvedge.model.Report;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
+import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
 import io.selvedge.report.Receipt;
@@ -83,6 +84,9 @@ public final class JournalModule extends SimpleModule {
         context.setMixInAnnotations(QueryResult.class, QueryResultNames.class);
         context.setMixInAnnotations(FabricIntent.class, SettingsNames.class);
         context.setMixInAnnotations(NodeIntent.class, NodeIntentNames.class);
+        context.setMixInAnnotations(ServiceSpec.class, ServiceNames.class);
+        context.setMixInAnnotations(ServiceSpec.Pod.class, ServiceNames.class);
+        context.setMixInAnnotations(ServiceSpec.Traits.class, ServiceNames.OfTraits.class);
         context.setMixInAnnotations(Report.class, ReportNames.class);
         context.setMixInAnnotations(Receipt.class, ReceiptNames.class);
     }

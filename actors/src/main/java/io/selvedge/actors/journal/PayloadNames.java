@@ -13,7 +13,7 @@ import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
 import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Community;
-import io.selvedge.model.Payload.ServiceSpec;
+import io.selvedge.model.ServiceSpec;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

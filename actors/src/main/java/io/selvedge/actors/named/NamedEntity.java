@@ -22,8 +22,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A record that people name, from its declaration until it is removed: it is published in a scope
- * of its own as often as it changes, and once more, empty, when it goes.
+ * A record that people name, from its declaration until it is removed: it is published as often as
+ * it changes, and once more, empty, when it goes.
  */
 public final class NamedEntity implements Entity<NamedCommand, NamedEvent, NamedState> {
     private final NamedKind kind;
@@ -124,18 +124,18 @@ public final class NamedEntity implements Entity<NamedCommand, NamedEvent, Named
 
     private void publish(Step<NamedEvent, NamedState> step) {
         var published = step.state().published();
-        var scope = kind.scope(name);
+        var scope = kind.own(name);
         var edition = new Publication(published, signer, cluster, scope);
         var subject = new Subject(cluster, scope.toString());
         switch (step.state()) {
             case Unknown _ -> {
                 return;
             }
-            case Wanted wanted -> edition.publish(subject, wanted.wanted());
+            case Wanted wanted -> edition.publish(kind.scope(name), subject, wanted.wanted());
             case Removed _ -> {
                 var last = kind.emptied(published.payload(kind.type(), subject));
                 if (last != null) {
-                    edition.bury(subject, last);
+                    edition.bury(kind.scope(name), subject, last);
                 }
             }
         }

@@ -5,14 +5,14 @@ package io.selvedge.actors.named;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Community;
-import io.selvedge.model.Payload.ServiceSpec;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
+import io.selvedge.model.ServiceSpec;
 import java.util.Arrays;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** A kind of record that people name: each name has an entity and a scope of its own. */
+/** A kind of record that people name: each name has an entity of its own. */
 public enum NamedKind {
     /** Who may talk to whom. */
     COMMUNITY(EntityKind.COMMUNITY) {
@@ -43,20 +43,19 @@ public enum NamedKind {
 
         @Override
         Scope scope(String name) {
+            return Scope.OfService.of(name);
+        }
+
+        // A shelf is many entities', so none has a roster there: its last word stays.
+        @Override
+        Scope own(String name) {
             return new Scope.OfService(name);
         }
 
         @Override
         @Nullable Payload emptied(@Nullable Payload last) {
             return last instanceof ServiceSpec spec
-                    ? new ServiceSpec(
-                            spec.namespace(),
-                            spec.name(),
-                            spec.clusterIps(),
-                            spec.ports(),
-                            spec.affinitySeconds(),
-                            spec.distribution(),
-                            new TreeSet<>())
+                    ? ServiceSpec.gone(spec.namespace(), spec.name())
                     : null;
         }
     };
@@ -82,8 +81,13 @@ public enum NamedKind {
 
     abstract RecordType type();
 
-    /** What is published of the name is in this scope, and bears its name. */
+    /** What is published of the name is in this scope. */
     abstract Scope scope(String name);
+
+    /** The scope that it alone writes in, or once did; what is published bears its name. */
+    Scope own(String name) {
+        return scope(name);
+    }
 
     /** The last word, for those who know no rosters: what stood, without anybody in it. */
     abstract @Nullable Payload emptied(@Nullable Payload last);

@@ -66,6 +66,27 @@ public final class Publication {
         }
     }
 
+    /** The same in a scope that others may write in, too. */
+    public void publish(Scope where, Subject subject, Payload payload) {
+        if (where.equals(scope)) {
+            publish(subject, payload);
+        } else {
+            bury(where, subject, payload);
+        }
+    }
+
+    /** In a scope of many no roster speaks of it: it stays until something else is said. */
+    public void bury(Scope where, Subject subject, Payload payload) {
+        var standing = published.record(payload.type(), subject);
+        if (where.equals(scope)) {
+            bury(subject, payload);
+        } else if (standing == null
+                || !standing.scope().equals(where)
+                || !stands(subject, payload)) {
+            sign(where, subject, 0, payload);
+        }
+    }
+
     /** Revokes a key: no roster speaks of revocations, and nothing ends them. */
     public void revoke(Revocation word) {
         if (!published.isRevoked(word.revoked())) {

@@ -7,17 +7,19 @@ import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
+import io.selvedge.model.ServiceParts;
 import io.selvedge.model.Slot;
 import io.selvedge.model.Subject;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 
 /**
  * Which entity writes a slot. All entities sign with one key, so this is what keeps two of them
- * from giving two payloads one version: whatever has a scope of its own (a node, a Community, a
- * service) writes all that is in that scope, its roster too; a node also writes, in the fabric's
- * scope, the revocations of keys that it alone was ever granted; the rest of that scope is the
- * Cluster's.
+ * from giving two payloads one version: whatever has a scope of its own (a node, a Community)
+ * writes all that is in that scope, its roster too; a service writes what is about it; a node also
+ * writes, in the fabric's scope, the revocations of keys that it alone was ever granted; the rest
+ * of that scope is the Cluster's.
  */
 public final class Writers {
     private final String cluster;
@@ -40,7 +42,10 @@ public final class Writers {
         return switch (slot.scope()) {
             case Scope.OfNode(var node) -> new EntityId(EntityKind.NODE, node.toString());
             case Scope.OfCommunity(var name) -> new EntityId(EntityKind.COMMUNITY, name);
-            case Scope.OfService(var name) -> new EntityId(EntityKind.SERVICE, name);
+            case Scope.OfService(var name) ->
+                    new EntityId(
+                            EntityKind.SERVICE,
+                            Objects.requireNonNullElse(ServiceParts.of(slot.subject()), name));
             case Scope.Fabric() ->
                     revoked(slot)
                             .flatMap(holders)

@@ -10,11 +10,12 @@ import io.selvedge.model.Cause;
 import io.selvedge.model.Hlc;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.ServiceIntent;
-import io.selvedge.model.Payload.ServiceSpec;
+import io.selvedge.model.IpAddress;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Report.Way;
 import io.selvedge.model.Reported;
+import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.wire.ReportMessage.Batch;
 import io.selvedge.wire.ReportMessage.Hello;
@@ -67,18 +68,28 @@ public final class Journals {
     }
 
     private static Wish service(Wish wish) {
-        var pods = new TreeMap<String, SortedSet<String>>();
-        pods.put("node1", new TreeSet<>(List.of("till-0")));
+        var pods = new TreeMap<String, SortedSet<ServiceSpec.Pod>>();
+        var traits =
+                ServiceSpec.Traits.PLAIN
+                        .in(ServiceSpec.Condition.DRAINING)
+                        .hinted(List.of("node1"), List.of());
+        pods.put(
+                "node1",
+                new TreeSet<>(
+                        List.of(
+                                new ServiceSpec.Pod(
+                                        null, "till-0", IpAddress.parse("10.244.1.7"), traits))));
         var services = new TreeMap<String, ServiceIntent>();
         services.put(
                 "shop/till",
                 new ServiceIntent(
-                        "shop",
-                        "till",
-                        List.of(),
-                        new TreeSet<>(List.of(new ServiceSpec.Port("", "UDP", 53, 5353, 0))),
-                        0,
-                        ServiceSpec.Distribution.EVEN,
+                        ServiceSpec.gone("shop", "till")
+                                .reachedBy(
+                                        List.of(),
+                                        new TreeSet<>(
+                                                List.of(
+                                                        new ServiceSpec.Port(
+                                                                "", "UDP", 53, 5353, 0)))),
                         pods));
         var intent = wish.intent();
         return new Wish(

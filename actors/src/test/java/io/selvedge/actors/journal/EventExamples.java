@@ -28,13 +28,13 @@ import io.selvedge.model.Intent.PodPool;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Community;
-import io.selvedge.model.Payload.ServiceSpec;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Report.Way;
 import io.selvedge.model.Reported;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
+import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
 import java.time.Instant;
@@ -164,7 +164,8 @@ public final class EventExamples {
                         new TreeSet<>(List.of(new ServiceSpec.Port("http", "TCP", 80, 8080, 0))),
                         600,
                         ServiceSpec.Distribution.NEAREST,
-                        new TreeSet<>(List.of(new ServiceSpec.Pod(EDGE1, "till-0"))));
+                        new TreeSet<>(List.of(new ServiceSpec.Pod(EDGE1, "till-0", null, null))),
+                        null);
         return named(till, record(EDGE1, new Scope.OfService("shop/till"), till));
     }
 

@@ -18,7 +18,7 @@ import io.selvedge.actors.shell.EntityMessage.Outcome;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.Payload.ServiceSpec;
+import io.selvedge.model.ServiceSpec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -100,17 +100,20 @@ class FeedTest {
         var wish = FedFabrics.wish(WISHES);
         var services = new TreeMap<String, ServiceIntent>();
         for (var name : List.of("desk", "till")) {
-            var pods = new TreeMap<String, SortedSet<String>>();
-            pods.put("node1", new TreeSet<>(List.of(name.equals("till") ? pod : "desk-a")));
+            var pods = new TreeMap<String, SortedSet<ServiceSpec.Pod>>();
+            pods.put(
+                    "node1",
+                    new TreeSet<>(
+                            List.of(
+                                    new ServiceSpec.Pod(
+                                            null,
+                                            name.equals("till") ? pod : "desk-a",
+                                            null,
+                                            null))));
             services.put(
                     "shop/" + name,
                     new ServiceIntent(
-                            "shop",
-                            name,
-                            List.of(),
-                            new TreeSet<>(),
-                            0,
-                            ServiceSpec.Distribution.EVEN,
+                            ServiceSpec.gone("shop", name).reachedBy(List.of(), new TreeSet<>()),
                             pods));
         }
         var intent = wish.intent();

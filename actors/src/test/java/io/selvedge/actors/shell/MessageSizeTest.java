@@ -31,7 +31,6 @@ import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Intent.PodPool;
 import io.selvedge.model.Intent.ServiceIntent;
-import io.selvedge.model.Payload.ServiceSpec;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Stage;
@@ -39,6 +38,7 @@ import io.selvedge.model.Report.Way;
 import io.selvedge.model.Reported;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
+import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.wire.ReportMessage.Batch;
 import io.selvedge.wire.ReportMessage.Hello;
@@ -208,15 +208,18 @@ class MessageSizeTest {
     }
 
     private static ServiceIntent service(String name, String node) {
-        SortedMap<String, SortedSet<String>> pods =
-                new TreeMap<>(Map.of(node, new TreeSet<>(List.of("till-0"))));
+        SortedMap<String, SortedSet<ServiceSpec.Pod>> pods =
+                new TreeMap<>(
+                        Map.of(
+                                node,
+                                new TreeSet<>(
+                                        List.of(new ServiceSpec.Pod(null, "till-0", null, null)))));
         return new ServiceIntent(
-                "shop",
-                name,
-                List.of(),
-                new TreeSet<>(List.of(new ServiceSpec.Port("", "UDP", 53, 5353, 0))),
-                0,
-                ServiceSpec.Distribution.EVEN,
+                ServiceSpec.gone("shop", name)
+                        .reachedBy(
+                                List.of(),
+                                new TreeSet<>(
+                                        List.of(new ServiceSpec.Port("", "UDP", 53, 5353, 0)))),
                 pods);
     }
 

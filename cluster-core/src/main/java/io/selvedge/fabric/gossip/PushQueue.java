@@ -77,7 +77,8 @@ final class PushQueue {
             case 2, 3, 8 -> 2; // NodeGrant, Community, Roster
             case 4 -> 3; // Endpoint
             case 5 -> 4; // Observation
-            case 9, 10, 11, 12 -> 5; // kept for services and pods
+            case 10, 11 -> 4; // LocalPods, Links: not behind thousands of services
+            case 9 -> 5; // ServiceSpec
             default -> LEAST_URGENT;
         };
     }

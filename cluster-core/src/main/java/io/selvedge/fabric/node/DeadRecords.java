@@ -16,7 +16,16 @@ final class DeadRecords {
 
     /** All that are dead by what is believed. */
     static List<SignedRecord> all(RecordSet held, View view) {
-        return in(held.scopes(), held, view);
+        var due = in(held.scopes().stream().filter(scope -> !scope.isShelf()).toList(), held, view);
+        // No roster speaks of shelves, and they are too many to be read for nothing.
+        for (var share : held.shares()) {
+            if (view.trust().isRevokedByAuthority(share.writer())) {
+                held.recordsOf(share.writer()).stream()
+                        .filter(record -> record.scope().isShelf() && view.isDead(record))
+                        .forEach(due::add);
+            }
+        }
+        return due;
     }
 
     /**

@@ -4,6 +4,7 @@ package io.selvedge.fabric.node;
 
 import io.selvedge.fabric.gossip.Refusal;
 import io.selvedge.fabric.record.SignedRecord;
+import io.selvedge.fabric.service.Services;
 import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
@@ -29,6 +30,9 @@ public sealed interface FabricEffect {
 
     /** Other records are held now, and this is what follows from them. */
     record Believe(View view) implements FabricEffect {}
+
+    /** These are the services that are believed from now on. */
+    record Serve(Services services) implements FabricEffect {}
 
     /** Something that arrived and was not taken in. */
     record Refused(String from, Refusal cause, String detail) implements FabricEffect {}

@@ -7,6 +7,7 @@ import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.fabric.trust.Sighting;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload;
 import io.selvedge.model.Subject;
 import java.util.Collection;
 import java.util.List;
@@ -49,6 +50,9 @@ public sealed interface FabricInput {
             addresses = List.copyOf(addresses);
         }
     }
+
+    /** What this node has to say of itself, as its {@link LocalPods}. */
+    record Said(Payload payload) implements FabricInput {}
 
     /** Records handed over by whom this node trusts: its enrolment, the authority beside it. */
     record Published(Collection<SignedRecord> records) implements FabricInput {

@@ -14,6 +14,7 @@ import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.fabric.record.Signer;
 import io.selvedge.fabric.record.Statement;
 import io.selvedge.fabric.record.Verifier;
+import io.selvedge.fabric.service.ServiceReader;
 import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
@@ -63,6 +64,7 @@ public final class FabricNode {
     private final OwnStatements said;
     private final Supersession supersession = new Supersession();
     private final Succession succession;
+    private final ServiceReader services = new ServiceReader();
     private final RefusalCounts refusals = new RefusalCounts();
     private final TreeSet<Subject> reached = new TreeSet<>();
     private final TreeSet<Scope> changed = new TreeSet<>();
@@ -108,7 +110,13 @@ public final class FabricNode {
                                 above, upTo -> effects.add(new FabricEffect.Reserve(upTo))));
         this.said = new OwnStatements(own, self.subject());
         this.succession = new Succession(self.subject(), self.root());
-        this.view = View.of(held.statements(), self.root());
+        this.view =
+                View.of(
+                        held.scopes().stream()
+                                .filter(scope -> !scope.isShelf())
+                                .flatMap(scope -> held.statements(scope).stream())
+                                .toList(),
+                        self.root());
     }
 
     /** What it believes now. */
@@ -169,12 +177,22 @@ public final class FabricNode {
                     underlay = addresses;
                     mayHaveMoved = true;
                 }
-                writeEndpoint(now, random);
+                writeOwn(now, random);
             }
             case FabricInput.Published(var records) -> publish(records, now, random);
+            case FabricInput.Said(var payload) -> {
+                said.say(payload);
+                mayHaveMoved = true;
+                writeOwn(now, random);
+            }
         }
         if (!changed.isEmpty()) {
             believe(now, random);
+        }
+        // Not at the start, where tunnels would wait for it.
+        var served = services.read(records(), view.trust());
+        if (served != null) {
+            effects.add(new FabricEffect.Serve(served));
         }
         return taken();
     }
@@ -200,7 +218,7 @@ public final class FabricNode {
             case Supersession.FallSilent(var seen) ->
                     effects.add(new FabricEffect.DuplicateIdentity(seen));
         }
-        writeEndpoint(now, random);
+        writeOwn(now, random);
         if (ticks % ANNOUNCE_TICKS == 1) {
             announce();
         }
@@ -264,8 +282,8 @@ public final class FabricNode {
                 : new Gossip.Nearness(grant.payload().site(), grant.payload().hasAuthority());
     }
 
-    /** Says where this node is, when that may be news: the underlay or the view is another one. */
-    private void writeEndpoint(Instant now, RandomGenerator random) {
+    /** Says what it has to say of itself, when that may be news. */
+    private void writeOwn(Instant now, RandomGenerator random) {
         if (!mayHaveMoved) {
             return;
         }
@@ -274,6 +292,7 @@ public final class FabricNode {
                 || view.deaths(new Scope.OfNode(self.subject())).gone()) {
             return; // nobody would keep it
         }
+        write(said.words(records()), now, random);
         if (write(said.endpoint(view, records(), underlay), now, random)) {
             announce();
         }
@@ -293,11 +312,11 @@ public final class FabricNode {
             switch (effect) {
                 case Gossip.Stored(var records) -> {
                     effects.add(new FabricEffect.Store(records));
-                    records.forEach(record -> changed.add(record.scope()));
+                    records.forEach(this::note);
                 }
                 case Gossip.Dropped(var records) -> {
                     effects.add(new FabricEffect.Forget(records));
-                    records.forEach(record -> changed.add(record.scope()));
+                    records.forEach(this::note);
                 }
                 case Gossip.Lost _ -> mayHaveMoved = true; // what was lost may be its own endpoint
                 case Gossip.Send(var to, var message) -> send(to, message);
@@ -308,6 +327,14 @@ public final class FabricNode {
                     supersession.seen(version);
                 }
             }
+        }
+    }
+
+    private void note(SignedRecord record) {
+        if (record.scope().isShelf()) {
+            services.note(record);
+        } else {
+            changed.add(record.scope());
         }
     }
 

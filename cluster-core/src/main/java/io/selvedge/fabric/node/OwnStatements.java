@@ -8,14 +8,18 @@ import io.selvedge.fabric.trust.Sighting;
 import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Endpoint;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.Observation;
+import io.selvedge.model.RecordType;
 import io.selvedge.model.Subject;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * What a node has to say: its own endpoint, and as a connector from where others come. Gives
@@ -26,6 +30,7 @@ final class OwnStatements {
 
     private final OwnRecords own;
     private final Subject self;
+    private final Map<RecordType, Payload> words = new TreeMap<>();
 
     OwnStatements(OwnRecords own, Subject self) {
         this.own = own;
@@ -55,6 +60,18 @@ final class OwnStatements {
         }
         var record = own.renew(held, self, new Endpoint(addresses, IKE_PORT, "userspace", 1));
         return record == null ? List.of() : List.of(record);
+    }
+
+    /** Notes what else it has to say of itself, in place of what it said of that type. */
+    void say(Payload payload) {
+        words.put(payload.type(), payload);
+    }
+
+    /** Those that do not stand yet. */
+    List<SignedRecord> words(RecordSet held) {
+        return words.values().stream()
+                .flatMap(word -> Stream.ofNullable(own.renew(held, self, word)))
+                .toList();
     }
 
     /** Observations of peers whose endpoints are known: NAT is seen by the difference. */

@@ -36,7 +36,7 @@ public record Clearance(boolean all, Predicate<Scope> scopes) {
             case Scope.Fabric() -> true;
             case Scope.Site(var site) -> own.site().equals(site);
             case Scope.OfCommunity(var name) -> own.communities().contains(name);
-            case Scope.OfService _ -> false;
+            case Scope.OfService _ -> scope.isShelf();
             case Scope.OfNode(var other) ->
                     other.equals(node)
                             || own.backbone().contains(other)

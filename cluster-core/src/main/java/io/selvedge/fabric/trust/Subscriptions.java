@@ -43,6 +43,7 @@ public record Subscriptions(boolean all, SortedSet<Scope> scopes) {
                 return ALL;
             }
             scopes.add(new Scope.Site(own.site()));
+            scopes.addAll(Scope.OfService.SHELVES);
             nodes.addAll(own.backbone());
             view.grants()
                     .forEach((mate, theirs) -> {

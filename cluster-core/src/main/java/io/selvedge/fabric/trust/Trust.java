@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -104,7 +105,7 @@ public final class Trust {
     }
 
     /** Whether the root or an authority without limits revoked it: {@code fabric} alone tells. */
-    boolean isRevokedByAuthority(RecordKey key) {
+    public boolean isRevokedByAuthority(RecordKey key) {
         return revokedByAuthority.contains(key);
     }
 
@@ -121,6 +122,13 @@ public final class Trust {
     /** Whether a key may say anything of anybody. */
     public boolean isUnlimited(RecordKey key) {
         return unlimited(key) != null && !isRevoked(key);
+    }
+
+    /** The keys that may say anything of anybody, first the one whose word counts. */
+    public List<RecordKey> unlimited() {
+        return Stream.concat(Stream.of(root), authorities.keySet().stream())
+                .filter(this::isUnlimited)
+                .toList();
     }
 
     /** Whether the same keys are heeded, with the same limits. */

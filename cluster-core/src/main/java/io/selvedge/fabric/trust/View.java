@@ -6,6 +6,8 @@ import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.fabric.record.Statement;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Links;
+import io.selvedge.model.LocalPods;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Payload.Endpoint;
@@ -239,6 +241,31 @@ public final class View {
 
     public @Nullable Believed<Observation> observation(Subject node) {
         return sightings.observation(node);
+    }
+
+    /** What a node says of its pods; none of an address outside its grant. */
+    public LocalPods pods(Subject node) {
+        return OwnWords.pods(this, node);
+    }
+
+    /** How far a node says that its peers are. */
+    public Links links(Subject node) {
+        return OwnWords.links(this, node);
+    }
+
+    /** The nodes of which other records are held than in a former view, or no more any. */
+    @SuppressWarnings("ReferenceEquality") // a scope's list is replaced when it changes
+    public Set<Subject> rewrittenSince(View before) {
+        var nodes = new HashSet<Subject>();
+        for (var view : held == before.held ? List.<View>of() : List.of(this, before)) {
+            for (var scope : view.held.keySet()) {
+                if (scope instanceof Scope.OfNode(var node)
+                        && held.get(scope) != before.held.get(scope)) {
+                    nodes.add(node);
+                }
+            }
+        }
+        return nodes;
     }
 
     public SortedMap<String, Believed<Community>> communities() {

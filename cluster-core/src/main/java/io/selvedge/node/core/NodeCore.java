@@ -3,16 +3,20 @@
 package io.selvedge.node.core;
 
 import io.selvedge.fabric.record.SignedRecord;
+import io.selvedge.fabric.service.Services;
 import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload;
+import io.selvedge.model.RecordType;
 import io.selvedge.model.Report;
 import io.selvedge.model.Slot;
 import io.selvedge.model.Subject;
 import io.selvedge.paths.Reachability;
 import io.selvedge.plan.HostNetwork;
 import io.selvedge.plan.Plan;
+import io.selvedge.plan.service.LinkStates;
 import io.selvedge.report.Chronicle;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -53,7 +57,10 @@ public final class NodeCore {
     private final Chronicle chronicle = new Chronicle();
     private final Map<Slot, SignedRecord> published = new LinkedHashMap<>();
     private final List<NodeEffect> effects = new ArrayList<>();
+    private final Map<RecordType, Payload> said = new TreeMap<>();
     private @Nullable View view;
+    private @Nullable Services services;
+    private Map<Subject, LinkStates.Probed> probed = Map.of();
     private @Nullable IpAddress bound;
     private boolean unplanned;
     private Set<IpAddress> silent = Set.of();
@@ -92,6 +99,18 @@ public final class NodeCore {
     public List<NodeEffect> on(NodeInput input) {
         switch (input) {
             case NodeInput.Believed(var view) -> believe(view);
+            case NodeInput.Served(var now) -> {
+                services = now;
+                serve();
+            }
+            case NodeInput.Probed(var peers) -> {
+                probed = peers;
+                serve();
+            }
+            case NodeInput.Said(var payload) -> {
+                said.put(payload.type(), payload);
+                effects.add(new NodeEffect.Say(payload));
+            }
             case NodeInput.Surrounded(var now) -> surround(now);
             case NodeInput.ConnectorSilent(var addresses) -> {
                 silent = addresses;
@@ -133,7 +152,18 @@ public final class NodeCore {
         view = believed;
         plan(believed);
         effects.add(new NodeEffect.Believe(believed));
+        serve();
         join();
+    }
+
+    /**
+     * Not before the services are read: the rules that a former process left are better than none.
+     */
+    private void serve() {
+        var plan = machine.held();
+        if (services != null && view != null && plan != null) {
+            effects.add(new NodeEffect.KeepServices(services, view, plan, probed));
+        }
     }
 
     private void plan(View believed) {
@@ -173,6 +203,7 @@ public final class NodeCore {
 
     private void open(Plan plan) {
         effects.add(new NodeEffect.KeepPaths(plan));
+        serve();
         if (plan.ownAddress() != null) {
             bound = plan.ownAddress();
             effects.add(new NodeEffect.Bind(plan.ownAddress()));
@@ -215,6 +246,8 @@ public final class NodeCore {
             effects.add(new NodeEffect.Believe(view));
             effects.add(new NodeEffect.Reach(near));
         }
+        said.values().forEach(payload -> effects.add(new NodeEffect.Say(payload)));
+        serve();
     }
 
     private void publishAgain() {

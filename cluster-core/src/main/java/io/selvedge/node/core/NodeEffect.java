@@ -3,16 +3,20 @@
 package io.selvedge.node.core;
 
 import io.selvedge.fabric.record.SignedRecord;
+import io.selvedge.fabric.service.Services;
 import io.selvedge.fabric.trust.Sighting;
 import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload;
 import io.selvedge.model.Report;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.Plan;
+import io.selvedge.plan.service.LinkStates;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -41,6 +45,18 @@ public sealed interface NodeEffect {
      * @param why null when there is a plan again
      */
     record Unplanned(@Nullable RuntimeException why) implements NodeEffect {}
+
+    /**
+     * For the services: all that their rules rest on.
+     *
+     * @param plan that the machine holds, so that the filter stands before them
+     */
+    record KeepServices(
+            Services services, View view, Plan plan, Map<Subject, LinkStates.Probed> peers)
+            implements NodeEffect {}
+
+    /** For gossip: what the node says of itself. */
+    record Say(Payload payload) implements NodeEffect {}
 
     /** For people: by prefix of the host's own network, the one of the fabric that it lies in. */
     record Overlapping(SortedMap<Cidr, Cidr> prefixes) implements NodeEffect {

@@ -3,14 +3,19 @@
 package io.selvedge.node.core;
 
 import io.selvedge.fabric.record.SignedRecord;
+import io.selvedge.fabric.service.Services;
 import io.selvedge.fabric.trust.View;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload;
+import io.selvedge.model.Subject;
 import io.selvedge.paths.Observed;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.plan.HostNetwork;
 import io.selvedge.plan.Plan;
+import io.selvedge.plan.service.LinkStates;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 
@@ -18,6 +23,19 @@ import java.util.SortedMap;
 public sealed interface NodeInput {
     /** What the records say now. */
     record Believed(View view) implements NodeInput {}
+
+    /** The services that the records say now. */
+    record Served(Services services) implements NodeInput {}
+
+    /** What probes say of all peers, whenever that is something else. */
+    record Probed(Map<Subject, LinkStates.Probed> peers) implements NodeInput {
+        public Probed {
+            peers = Map.copyOf(peers);
+        }
+    }
+
+    /** The node has something else to say of itself. */
+    record Said(Payload payload) implements NodeInput {}
 
     /** The prefixes of the host's own network, outside of the fabric. */
     record Surrounded(HostNetwork underlay) implements NodeInput {}

@@ -207,11 +207,14 @@ class FabricNodeTest {
 
     @Test
     void aFloodOfAnnouncementsIsCutOff() {
-        int looked = 0;
+        long looked = 0;
         for (int i = 0; i < 2 * FabricNode.OVERHEARD_MAX; i++) {
             looked +=
-                    node.on(new FabricInput.Overheard(Bytes.of(new byte[] {1})), NOW, random)
-                            .size();
+                    node
+                            .on(new FabricInput.Overheard(Bytes.of(new byte[] {1})), NOW, random)
+                            .stream()
+                            .filter(Refused.class::isInstance)
+                            .count();
         }
         assertThat(looked).isEqualTo(FabricNode.OVERHEARD_MAX);
         assertThat(node.refusals())

@@ -423,6 +423,8 @@ class ViewTest {
 
         assertThat(view.subscriptions(node(0))).isEqualTo(Subscriptions.ALL);
         assertThat(view.subscriptions(node(1)).scopes())
+                .containsAll(Scope.OfService.SHELVES)
+                .filteredOn(scope -> !scope.isShelf())
                 .containsExactlyInAnyOrder(
                         FABRIC,
                         new Scope.Site("plant"),

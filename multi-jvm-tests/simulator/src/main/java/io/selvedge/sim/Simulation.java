@@ -2,8 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim;
 
+import io.selvedge.node.core.NodeCore;
 import io.selvedge.sim.check.Invariants;
 import io.selvedge.sim.check.Liveness;
+import io.selvedge.sim.check.ServiceChecks;
+import io.selvedge.sim.scenario.Act;
 import io.selvedge.sim.scenario.Draw;
 import io.selvedge.sim.scenario.Scenario;
 import io.selvedge.sim.world.Broken;
@@ -14,6 +17,7 @@ import io.selvedge.sim.world.World;
 import java.util.ArrayList;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 import org.slf4j.MDC;
 
 /**
@@ -39,6 +43,9 @@ public final class Simulation {
 
     /** How long packets may take to flow after that. */
     static final long REACHED_MAX_MILLIS = 60_000;
+
+    /** How long a way that failed again and again may be distrusted, and a little. */
+    static final long SERVED_MAX_MILLIS = 80_000;
 
     /** How long nothing may be done to a machine when nothing changes, in every tenth world. */
     static final long QUIET_MILLIS = 60_000;
@@ -76,6 +83,7 @@ public final class Simulation {
      */
     public static Outcome run(Scenario scenario, Code code, int traced) {
         var simulation = new Simulation(scenario, code, traced);
+        LoggerFactory.getILoggerFactory(); // Until that is there, a context is lost.
         // What its nodes would log is in the trace; LogToStderr drops what is said here.
         try (var _ = MDC.putCloseable("simulated", "true")) {
             return simulation.run();
@@ -106,6 +114,12 @@ public final class Simulation {
         director.heal(scenario.healLoss());
         await("lies are found out", FOUND_OUT_MAX_MILLIS, liveness::isTruthful);
         long bound = scenario.healLoss() < LOSSY ? EQUAL_MAX_MILLIS : EQUAL_MAX_LOSSY_MILLIS;
+        if (scenario.acts().stream()
+                .anyMatch(act -> act instanceof Act.DiskFills full && full.node() == 0)) {
+            bound +=
+                    NodeCore.PUBLISH_AGAIN
+                            .toMillis(); // what the authority's full disk did not take
+        }
         long equal = await("records become equal", bound, liveness::areRecordsEqual);
         director.heal(0);
         long reached =
@@ -115,6 +129,10 @@ public final class Simulation {
                                 REACHED_MAX_MILLIS,
                                 liveness::arePlansMirrored)
                         + await("pods reach each other", REACHED_MAX_MILLIS, liveness::doPodsReach);
+        await(
+                "services lead to the pods that run",
+                SERVED_MAX_MILLIS,
+                new ServiceChecks(world)::areRight);
         awaitQuiet();
         return new Outcome.Held(scenario, world.timeline().happened(), equal, reached);
     }

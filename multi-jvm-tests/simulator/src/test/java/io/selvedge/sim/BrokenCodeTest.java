@@ -110,7 +110,7 @@ class BrokenCodeTest {
     }
 
     /** A connector, two nodes of one site, and one behind a NAT that talks to the second. */
-    private static Scenario world(Act... acts) {
+    static Scenario world(Act... acts) {
         SortedSet<Integer> pair = new TreeSet<>(Set.of(2, 3));
         SortedSet<Integer> siteMates = new TreeSet<>(Set.of(1, 2));
         return new Scenario(

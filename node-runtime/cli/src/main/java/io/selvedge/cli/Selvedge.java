@@ -9,6 +9,7 @@ import io.selvedge.host.ExplainCommand;
 import io.selvedge.host.NamedCommands;
 import io.selvedge.host.NodeMain;
 import io.selvedge.host.PingCommand;
+import io.selvedge.host.ServiceCommand;
 import io.selvedge.host.WhyNotCommand;
 import io.selvedge.lab.LabCommand;
 import io.selvedge.lab.demo.DemoCommand;
@@ -41,6 +42,7 @@ public final class Selvedge {
                     "ping",
                     "plan",
                     "revoke",
+                    "service",
                     "simulate",
                     "status",
                     "test",
@@ -89,6 +91,7 @@ public final class Selvedge {
             case "ping" -> new PingCommand(new AuthorityClient());
             case "plan" -> new PlanCommand();
             case "revoke" -> new RevokeCommand();
+            case "service" -> new ServiceCommand(new AuthorityClient());
             case "simulate" -> new SimulateCommand();
             case "status" -> new StatusCommand();
             case "test" -> new LauncherCommand.RunTests();

@@ -17,6 +17,8 @@ import picocli.CommandLine.Command;
         description = "The nodes, tunnels, Communities and services of the fabric, now or then.",
         footer = {"  selvedge status", "  selvedge status --at 'yesterday 14:00' -o json"})
 final class StatusCommand extends MomentCommand {
+    private static final int SERVICES_MAX = 30;
+
     private CompletableFuture<Map<String, String>> asked = new CompletableFuture<>();
 
     StatusCommand() {
@@ -71,7 +73,8 @@ final class StatusCommand extends MomentCommand {
                     community.text("name"), community.list("members"), community.time("since"));
         }
         var services = new Table("SERVICE", "ADDRESSES", "PORTS", "PODS", "SINCE");
-        for (var service : status.objects("services")) {
+        var all = status.objects("services");
+        for (var service : all.subList(0, Math.min(all.size(), SERVICES_MAX))) {
             services.row(
                     service.text("name"),
                     service.list("clusterIps"),
@@ -89,6 +92,9 @@ final class StatusCommand extends MomentCommand {
                         .collect(Collectors.joining("\n"));
         return problems
                 + tables
+                + (all.size() > SERVICES_MAX
+                        ? "and %d more, which -o json has\n".formatted(all.size() - SERVICES_MAX)
+                        : "")
                 + (well
                         ? ""
                         : "\n! not every node says that all its tunnels carry; see why: selvedge doctor\n");

@@ -99,6 +99,10 @@ public final class AuditApi {
                                 ? inquire(asked, "convergence")
                                 : inquire(asked, "convergence", "change");
                 case "/v1/explain" -> inquire(asked, "explain", "from", "to");
+                case "/v1/service" ->
+                        asked.text("from") == null
+                                ? inquire(asked, "service", "name")
+                                : inquire(asked, "service", "name", "from");
                 case "/v1/ping" -> inquire(asked, "ping", "from", "to", "count");
                 case "/v1/openapi.json" -> {
                     asked.allow();

@@ -14,15 +14,12 @@ import io.selvedge.actors.intent.Declaration.OfNode;
 import io.selvedge.actors.intent.Declaration.OfPool;
 import io.selvedge.actors.intent.Declaration.OfService;
 import io.selvedge.actors.intent.Declaration.OfServiceCidr;
-import io.selvedge.actors.intent.Declaration.ServicePod;
 import io.selvedge.actors.intent.IntentAssembly;
 import io.selvedge.actors.intent.Located;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudAccess;
 import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Payload.ServiceSpec.Distribution;
-import io.selvedge.model.Payload.ServiceSpec.Port;
 import io.selvedge.model.Role;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -63,8 +60,8 @@ public final class ManifestWriter {
                             Map.of("name", name),
                             Map.of("members", texts(members)));
             case OfFabric fabric -> fabric(fabric);
-            case OfService service -> service(service);
-            case OfEndpoints slice -> endpoints(slice);
+            case OfService service -> ServiceWriter.service(service);
+            case OfEndpoints slice -> ServiceWriter.endpoints(slice);
             case OfCluster(var name, _, var cidrs) ->
                     object(
                             "fabedge.io/v1alpha1",
@@ -206,77 +203,6 @@ public final class ManifestWriter {
         return object("selvedge.io/v1alpha1", "Fabric", Map.of("name", fabric.cluster()), spec);
     }
 
-    private static Map<String, Object> service(OfService service) {
-        var spec = new TreeMap<String, Object>();
-        var addresses = texts(service.clusterIps());
-        spec.put(
-                "clusterIPs", addresses.isEmpty() ? List.of(ServiceManifests.HEADLESS) : addresses);
-        spec.put("ports", service.ports().stream().map(ManifestWriter::port).toList());
-        if (service.affinitySeconds() > 0) {
-            spec.put("sessionAffinity", "ClientIP");
-            spec.put(
-                    "sessionAffinityConfig",
-                    Map.of("clientIP", Map.of("timeoutSeconds", service.affinitySeconds())));
-        }
-        if (service.distribution() == Distribution.NEAREST) {
-            spec.put("trafficDistribution", "PreferSameNode");
-        }
-        return object(
-                "v1",
-                "Service",
-                new TreeMap<>(Map.of("namespace", service.namespace(), "name", service.name())),
-                spec);
-    }
-
-    private static Map<String, Object> port(Port port) {
-        var fields = new TreeMap<String, Object>();
-        putUnlessEmpty(fields, "name", port.name());
-        fields.put("protocol", port.protocol());
-        fields.put("port", port.port());
-        fields.put("targetPort", port.targetPort());
-        if (port.nodePort() > 0) {
-            fields.put("nodePort", port.nodePort());
-        }
-        return fields;
-    }
-
-    private static Map<String, Object> endpoints(OfEndpoints slice) {
-        int slash = slice.id().indexOf('/');
-        var metadata = new TreeMap<String, Object>();
-        metadata.put("namespace", slice.id().substring(0, slash));
-        metadata.put("name", slice.id().substring(slash + 1));
-        metadata.put(
-                "labels",
-                Map.of(
-                        ServiceManifests.SERVICE_NAME,
-                        slice.service().substring(slice.service().indexOf('/') + 1)));
-        var ports = new ArrayList<Map<String, Object>>();
-        slice.ports().forEach((name, port) -> ports.add(targetPort(name, port)));
-        var fields = new TreeMap<String, Object>();
-        fields.put("apiVersion", "discovery.k8s.io/v1");
-        fields.put("kind", "EndpointSlice");
-        fields.put("metadata", metadata);
-        fields.put("ports", ports);
-        fields.put("endpoints", slice.pods().stream().map(ManifestWriter::pod).toList());
-        return fields;
-    }
-
-    private static Map<String, Object> targetPort(String name, int port) {
-        var fields = new TreeMap<String, Object>();
-        putUnlessEmpty(fields, "name", name);
-        fields.put("port", port);
-        return fields;
-    }
-
-    private static Map<String, Object> pod(ServicePod pod) {
-        return new TreeMap<>(
-                Map.of(
-                        "nodeName",
-                        pod.node(),
-                        "targetRef",
-                        new TreeMap<>(Map.of("kind", "Pod", "name", pod.name()))));
-    }
-
     private static Map<String, Object> connector(Connector connector) {
         var fields = new TreeMap<String, Object>();
         fields.put("node", connector.node().value());
@@ -285,7 +211,7 @@ public final class ManifestWriter {
         return fields;
     }
 
-    private static Map<String, Object> object(
+    static Map<String, Object> object(
             String apiVersion, String kind, Map<String, ?> metadata, Map<String, ?> spec) {
         return new TreeMap<>(
                 Map.of("apiVersion", apiVersion, "kind", kind, "metadata", metadata, "spec", spec));

@@ -3,11 +3,14 @@
 package io.selvedge.manifests;
 
 import io.selvedge.actors.intent.Declaration;
-import io.selvedge.actors.intent.Declaration.ServicePod;
 import io.selvedge.actors.intent.Located;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Payload.ServiceSpec.Distribution;
-import io.selvedge.model.Payload.ServiceSpec.Port;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.ServiceSpec.Condition;
+import io.selvedge.model.ServiceSpec.Distribution;
+import io.selvedge.model.ServiceSpec.Nearness;
+import io.selvedge.model.ServiceSpec.Pod;
+import io.selvedge.model.ServiceSpec.Port;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -15,6 +18,8 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a Kubernetes {@code Service} and {@code EndpointSlice}. Fields that say nothing to the
@@ -27,9 +32,8 @@ final class ServiceManifests {
     static final String HEADLESS = "None";
     private static final Set<String> PROTOCOLS = Set.of("TCP", "UDP", "SCTP");
 
-    /** Kubernetes has a finer order of what is near than records do; the last is an old name. */
-    private static final Set<String> NEAREST =
-            Set.of("PreferSameNode", "PreferSameZone", "PreferClose");
+    /** The annotation that asks for the nearest pods, by these steps. */
+    static final String NEAREST = "selvedge.io/nearest";
 
     private static final int AFFINITY_SECONDS = 10_800;
     private static final int AFFINITY_SECONDS_MAX = 86_400;
@@ -54,16 +58,73 @@ final class ServiceManifests {
         for (var port : items(spec, "ports")) {
             ports.add(port(port));
         }
+        var addresses = clusterIps(spec);
+        var nearness = nearness(metadata);
+        var selector = new TreeMap<String, String>();
+        var labels = spec.find("selector");
+        if (labels != null) {
+            labels.texts().forEach((label, value) -> selector.put(label, value.value()));
+        }
+        var options =
+                new ServiceSpec.Options(
+                        selector,
+                        nearness,
+                        isLocal(spec, "internalTrafficPolicy"),
+                        isLocal(spec, "externalTrafficPolicy"),
+                        flag(spec, "publishNotReadyAddresses", false),
+                        text(spec, "type").equals("ExternalName")
+                                ? spec.get("externalName", "externalName: db.example.org").text()
+                                : "");
         return new Declaration.OfService(
-                ManifestObject.namespace(metadata),
-                Literals.name(name),
+                new ServiceSpec(
+                        ManifestObject.namespace(metadata),
+                        Literals.name(name),
+                        addresses.stream().map(Located::value).toList(),
+                        ports,
+                        affinitySeconds(spec),
+                        nearness.isEmpty() ? Distribution.EVEN : Distribution.NEAREST,
+                        new TreeSet<>(),
+                        options),
                 name.place(),
-                clusterIps(spec),
-                ports,
-                affinitySeconds(spec),
-                NEAREST.contains(text(spec, "trafficDistribution"))
-                        ? Distribution.NEAREST
-                        : Distribution.EVEN);
+                addresses,
+                // Kubernetes says to pass over what one does not know.
+                switch (text(spec, "trafficDistribution")) {
+                    case "PreferSameNode" -> Nearness.NODE;
+                    case "PreferSameZone", "PreferClose" -> Nearness.ZONE;
+                    default -> Nearness.ALL;
+                });
+    }
+
+    private static List<Nearness> nearness(YamlField metadata) throws ManifestFault {
+        var annotations = metadata.find("annotations");
+        var field = annotations == null ? null : annotations.find(NEAREST);
+        var steps = new ArrayList<Nearness>();
+        if (field != null) {
+            for (var word : field.text().split(",", -1)) {
+                steps.add(
+                        Stream.of(Nearness.values())
+                                .filter(step ->
+                                        step.toString().equals(word.strip())
+                                                && !steps.contains(step))
+                                .findFirst()
+                                .orElseThrow(() ->
+                                        field.fault(
+                                                "'%s' is no step of nearness, or stands twice"
+                                                        .formatted(word.strip()),
+                                                "write node,site,zone,region,all, or some of these")));
+            }
+        }
+        return steps;
+    }
+
+    private static boolean isLocal(YamlField spec, String policy) throws ManifestFault {
+        return switch (text(spec, policy)) {
+            case "", "Cluster" -> false;
+            case "Local" -> true;
+            default ->
+                    throw spec.get(policy, "")
+                            .fault("is no traffic policy", "write Cluster or Local");
+        };
     }
 
     /** None for a headless service, and for one that is but another name. */
@@ -145,16 +206,70 @@ final class ServiceManifests {
         return targets;
     }
 
-    private static SortedSet<ServicePod> pods(YamlField document) throws ManifestFault {
-        var pods = new TreeSet<ServicePod>();
-        for (var endpoint : items(document, "endpoints")) {
+    private static SortedMap<String, SortedSet<Pod>> pods(YamlField document) throws ManifestFault {
+        var pods = new TreeMap<String, SortedSet<Pod>>();
+        for (var endpoint :
+                text(document, "addressType").equals("FQDN")
+                        ? List.<YamlField>of()
+                        : items(document, "endpoints")) {
             var target = endpoint.find("targetRef");
+            var name =
+                    target != null && text(target, "kind").equals("Pod")
+                            ? Literals.name(target.get("name", "name: till-0"))
+                            : "";
             var node = text(endpoint, "nodeName");
-            if (target != null && text(target, "kind").equals("Pod") && !node.isEmpty()) {
-                pods.add(new ServicePod(node, target.get("name", "name: till-0").text()));
-            }
+            // Kubernetes gives no meaning to any but the first.
+            var first =
+                    name.isEmpty() || node.isEmpty()
+                            ? endpoint.get("addresses", "addresses: [10.244.1.7]").items()
+                            : items(endpoint, "addresses");
+            var address = first.isEmpty() ? null : address(first.getFirst());
+            pods.computeIfAbsent(node, _ -> new TreeSet<>())
+                    .add(new Pod(null, name, address, traits(endpoint)));
         }
         return pods;
+    }
+
+    private static IpAddress address(YamlField field) throws ManifestFault {
+        var address = Literals.address(new Located<>(field.text(), field.place()));
+        if (!address.isOfUseToOthers()) {
+            throw field.fault(
+                    address + " is of the client's own machine or link",
+                    "write where the endpoint is");
+        }
+        return address;
+    }
+
+    private static ServiceSpec.Traits traits(YamlField endpoint) throws ManifestFault {
+        var conditions = endpoint.find("conditions");
+        var condition =
+                conditions == null || flag(conditions, "ready", true)
+                        ? Condition.READY
+                        : flag(conditions, "serving", true)
+                                        && flag(conditions, "terminating", false)
+                                ? Condition.DRAINING
+                                : Condition.UNREADY;
+        var hints = endpoint.find("hints");
+        return new ServiceSpec.Traits(
+                condition,
+                text(endpoint, "zone"),
+                text(endpoint, "hostname"),
+                names(hints, "forNodes"),
+                names(hints, "forZones"),
+                new TreeMap<>());
+    }
+
+    private static List<String> names(@Nullable YamlField hints, String kind) throws ManifestFault {
+        var names = new ArrayList<String>();
+        for (var hint : hints == null ? List.<YamlField>of() : items(hints, kind)) {
+            names.add(hint.get("name", "name: a").text());
+        }
+        return names;
+    }
+
+    private static boolean flag(YamlField of, String name, boolean absent) throws ManifestFault {
+        var field = of.find(name);
+        return field == null ? absent : field.flag();
     }
 
     private static List<YamlField> items(YamlField of, String name) throws ManifestFault {

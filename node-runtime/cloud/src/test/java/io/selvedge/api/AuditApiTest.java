@@ -56,6 +56,7 @@ class AuditApiTest {
                         "/v1/history",
                         "/v1/openapi.json",
                         "/v1/ping",
+                        "/v1/service",
                         "/v1/status",
                         "/v1/topology");
         for (var path : paths) {

@@ -75,6 +75,12 @@ public final class Story {
                     "silent":[],"wrong":[],"weak":[],"problem":"edge3 does not answer"}],
                     "communities":{"line-1":["edge1","edge2"]}}}
                     """;
+            case "service" ->
+"""
+{"status":200,"body":{"service":"shop/till","from":"edge1","version":"1.42","podSource":"the runtime","notes":[],
+ "ports":[{"at":"10.96.7.7:80/TCP","rule":"site","more":0,"endpoints":[{"pod":"till-0","node":"edge2",
+ "address":"10.244.2.7:8080","verdict":"chosen","why":"by a tunnel, within 4 ms","since":""}]}]}}
+""";
             case "convergence" -> converging(question.size() > 1);
             default ->
                     """

@@ -11,9 +11,12 @@ import io.selvedge.actors.intent.IntentAssembly;
 import io.selvedge.actors.intent.IntentReading;
 import io.selvedge.actors.intent.IntentSource;
 import io.selvedge.actors.intent.LastGood;
+import io.selvedge.model.ServiceSpec;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /** What every {@link IntentSource} keeps. */
@@ -89,7 +92,17 @@ public abstract class IntentSourceContract {
                 && IntentAssembly.assemble("intent", whole, LastGood.NOTHING)
                         instanceof IntentReading.Loaded(var intent, _, _)) {
             var service = intent.services().get("default/till");
-            return service == null ? "" : service.podsByNode().toString();
+            return service == null
+                    ? ""
+                    : service.podsByNode().entrySet().stream()
+                            .collect(
+                                    Collectors.toMap(
+                                            Map.Entry::getKey,
+                                            on ->
+                                                    on.getValue().stream()
+                                                            .map(ServiceSpec.Pod::name)
+                                                            .toList()))
+                            .toString();
         }
         return "";
     }

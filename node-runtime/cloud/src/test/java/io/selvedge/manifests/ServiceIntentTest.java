@@ -3,17 +3,22 @@
 package io.selvedge.manifests;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
+import io.selvedge.actors.intent.Declaration;
 import io.selvedge.actors.intent.IntentAssembly;
 import io.selvedge.actors.intent.IntentReading;
 import io.selvedge.actors.intent.LastGood;
 import io.selvedge.actors.intent.ManifestError;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Payload.ServiceSpec.Distribution;
-import io.selvedge.model.Payload.ServiceSpec.Port;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.ServiceSpec.Distribution;
+import io.selvedge.model.ServiceSpec.Port;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
@@ -60,91 +65,187 @@ class ServiceIntentTest {
     }
 
     @Test
-    void aServiceHasThePodsOfItsSlicesWhetherTheyAreReadyOrNot() {
+    void aServiceHasAllThatItsSlicesSay() {
         var loaded =
                 loaded(
                         SERVICE,
-                        slice("till-1", 8080, pod("till-a", "node1", true)),
+                        slice(
+                                "till-1",
+                                8080,
+                                pod("till-a", "node1", true),
+                                pod("till-b", "node1", false),
+                                "{ addresses: [1.2.3.4] }"),
                         slice(
                                 "till-2",
                                 8080,
-                                pod("till-b", "node1", false),
-                                "{ addresses: [1.2.3.4] }"),
-                        slice("till-3", 8080, pod("till-c", "node2", true)));
+                                "{ addresses: [10.244.2.7], conditions: { ready: false, serving: true, terminating: true }, zone: a, hostname: h, nodeName: node2, hints: { forZones: [{ name: b }] } }"));
 
         assertThat(loaded.errors()).isEmpty();
-        assertThat(loaded.intent().services())
+        var service = till(loaded);
+        assertThat(service.spec())
                 .isEqualTo(
-                        Map.of(
-                                "shop/till",
-                                new ServiceIntent(
-                                        "shop",
-                                        "till",
-                                        List.of(IpAddress.parse("10.96.0.5")),
-                                        new TreeSet<>(
-                                                List.of(
-                                                        new Port("http", "TCP", 80, 8080, 30080),
-                                                        new Port("dns", "UDP", 53, 5353, 0))),
-                                        60,
-                                        Distribution.NEAREST,
-                                        new TreeMap<>(
-                                                Map.of(
-                                                        "node1",
-                                                        new TreeSet<>(List.of("till-a", "till-b")),
-                                                        "node2",
-                                                        new TreeSet<>(List.of("till-c")))))));
+                        new ServiceSpec(
+                                "shop",
+                                "till",
+                                List.of(IpAddress.parse("10.96.0.5")),
+                                new TreeSet<>(
+                                        List.of(
+                                                new Port("http", "TCP", 80, 8080, 30080),
+                                                new Port("dns", "UDP", 53, 5353, 0))),
+                                60,
+                                Distribution.EVEN,
+                                new TreeSet<>(),
+                                new ServiceSpec.Options(
+                                        new TreeMap<>(Map.of("app", "till")),
+                                        List.of(),
+                                        false,
+                                        false,
+                                        false,
+                                        "")));
+        assertThat(service.podsByNode()).containsOnlyKeys("", "node1", "node2");
+        assertThat(pods(service))
+                .extracting(
+                        ServiceSpec.Pod::name,
+                        pod -> String.valueOf(pod.address()),
+                        ServiceSpec.Pod::traits)
+                .containsExactly(
+                        tuple("", "1.2.3.4", ServiceSpec.Traits.PLAIN),
+                        tuple("till-a", "10.244.1.7", ServiceSpec.Traits.PLAIN),
+                        tuple(
+                                "till-b",
+                                "10.244.1.7",
+                                ServiceSpec.Traits.PLAIN.in(ServiceSpec.Condition.UNREADY)),
+                        tuple(
+                                "",
+                                "10.244.2.7",
+                                new ServiceSpec.Traits(
+                                        ServiceSpec.Condition.DRAINING,
+                                        "a",
+                                        "h",
+                                        List.of(),
+                                        List.of("b"),
+                                        new TreeMap<>())));
     }
 
     @Test
-    void podsThatListenElsewhereWaitUntilMostDo() {
+    void eachPodIsReachedWhereItListens() {
+        var without =
+                slice("till-3", 8080, pod("silent", "node2", true))
+                        .replace("{ name: http, port: 8080, protocol: TCP }, ", "");
+        var service =
+                till(
+                        loaded(
+                                SERVICE,
+                                slice("till-1", 8080, pod("old", "node1", true)),
+                                slice(
+                                        "till-2",
+                                        9090,
+                                        pod("new1", "node1", true),
+                                        pod("new2", "node2", true)),
+                                without));
+
+        assertThat(pods(service))
+                .extracting(ServiceSpec.Pod::name, pod -> pod.target(service.spec().ports().last()))
+                .containsExactly(
+                        tuple("new1", 9090),
+                        tuple("old", 8080),
+                        tuple("new2", 9090),
+                        tuple("silent", 0));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "PreferSameNode, [node1], [a]",
+        "PreferSameZone, [], [a]",
+        "PreferClose, [], [a]",
+        "example.org/Later, [], []"
+    })
+    void whereNoControllerGivesHintsTheyAreAsItWould(
+            String distribution, String nodes, String zones) {
+        var loaded =
+                loaded(
+                        SERVICE.replace("PreferSameZone", distribution),
+                        slice(
+                                "till-1",
+                                8080,
+                                pod("a", "node1", true).replace("nodeName", "zone: a, nodeName")));
+
+        assertThat(pods(till(loaded)))
+                .singleElement()
+                .extracting(ServiceSpec.Pod::traits)
+                .returns(nodes, traits -> traits.forNodes().toString())
+                .returns(zones, traits -> traits.forZones().toString());
+    }
+
+    @Test
+    void whatIsWrittenIsReadAsTheSame() {
+        var text =
+                SERVICE.replace(
+                                        "labels: { app: till }",
+                                        "annotations: { selvedge.io/nearest: 'site, all' }")
+                                .replace(
+                                        "internalTrafficPolicy: Cluster",
+                                        "internalTrafficPolicy: Local\n  externalTrafficPolicy: Local\n  publishNotReadyAddresses: true")
+                        + "---\n"
+                        + slice(
+                                "till-1",
+                                8080,
+                                pod("a", "node1", false),
+                                "{ addresses: [1.2.3.4], zone: a, hostname: h, hints: { forNodes: [{ name: n }] } }",
+                                "{ nodeName: node2, targetRef: { kind: Pod, name: b }, conditions: { ready: false, terminating: true } }");
+        var read = ManifestReader.read("a.yaml", text).declarations();
+
+        assertThat(ManifestReader.read("b.yaml", ManifestWriter.text(read)).declarations())
+                .hasSize(2)
+                .map(Declaration::content)
+                .isEqualTo(read.stream().map(Declaration::content).toList());
+        assertThat(till(loaded(text)).spec())
+                .returns(Distribution.NEAREST, ServiceSpec::distribution)
+                .returns(
+                        List.of(ServiceSpec.Nearness.SITE, ServiceSpec.Nearness.ALL),
+                        spec -> spec.options().nearness());
+    }
+
+    @Test
+    void aServiceWithoutAnAddressIsKnownByItsName() {
+        var name =
+                SERVICE.replace(
+                        "type: NodePort", "type: ExternalName\n  externalName: db.example.org");
+
+        assertThat(till(loaded(name)).spec().options().externalName()).isEqualTo("db.example.org");
+        assertThat(till(loaded(SERVICE.replace("10.96.0.5", "None"))).spec().clusterIps())
+                .isEmpty();
+    }
+
+    @Test
+    void twoServicesHaveNoNodePortInCommon() {
         var loaded =
                 loaded(
                         SERVICE,
-                        slice("till-1", 8080, pod("old", "node1", true)),
-                        slice(
-                                "till-2",
-                                9090,
-                                pod("new1", "node1", true),
-                                pod("new2", "node2", true)));
+                        SERVICE.replace("name: till,", "name: desk,").replace("0.5", "0.6"));
 
-        assertThat(loaded.intent().services().get("shop/till"))
-                .satisfies(service -> {
-                    assertThat(service.ports().first().targetPort()).isEqualTo(5353);
-                    assertThat(service.ports().last().targetPort()).isEqualTo(9090);
-                    assertThat(service.podsByNode().values().toString())
-                            .isEqualTo("[[new1], [new2]]");
-                });
-    }
-
-    @Test
-    void aPodNeedNotHaveEachPortOfItsService() {
-        var others =
-                slice("till-2", 8080, pod("b", "node1", true), pod("c", "node2", true))
-                        .replace("{ name: http, port: 8080, protocol: TCP }, ", "");
-        var loaded = loaded(SERVICE, slice("till-1", 8080, pod("a", "node1", true)), others);
-
-        assertThat(loaded.intent().services().values())
+        assertThat(loaded.errors())
+                .extracting(ManifestError::problem)
                 .singleElement()
-                .satisfies(service -> {
-                    assertThat(service.ports().last().targetPort()).isEqualTo(8080);
-                    assertThat(service.podsByNode()).hasToString("{node1=[a, b], node2=[c]}");
-                });
+                .asString()
+                .startsWith("nodePort 30080 is that of Service shop/desk");
     }
 
-    @Test
-    void whatHasNeitherAnAddressNorPodsSaysNothing() {
-        var name = SERVICE.replace("type: NodePort", "type: ExternalName");
-        var headless = SERVICE.replace("10.96.0.5", "None");
+    private static ServiceIntent till(IntentReading.Loaded loaded) {
+        return Objects.requireNonNull(
+                loaded.intent().services().get("shop/till"), loaded.errors()::toString);
+    }
 
-        assertThat(loaded(name).intent().services()).isEmpty();
-        assertThat(loaded(headless).intent().services()).isEmpty();
-        assertThat(loaded(headless, slice("a", 80, pod("a", "node1", true))).intent().services())
-                .hasSize(1);
+    private static List<ServiceSpec.Pod> pods(ServiceIntent service) {
+        return service.podsByNode().values().stream().flatMap(Set::stream).toList();
     }
 
     @Test
     void twoServicesHaveNoAddressInCommon() {
-        var loaded = loaded(SERVICE, SERVICE.replace("name: till,", "name: desk,"));
+        var loaded =
+                loaded(
+                        SERVICE,
+                        SERVICE.replace("name: till,", "name: desk,").replace("30080", "30081"));
 
         assertThat(loaded.intent().services().keySet()).containsExactly("shop/desk");
         assertThat(loaded.errors())
@@ -157,7 +258,12 @@ class ServiceIntentTest {
     @Test
     void oneErrorTellsOfAllThatNoServiceCidrHolds() {
         var other = SERVICE.replace("10.96.0.5", "10.97.0.6");
-        var loaded = loaded(other, other.replace("till,", "desk,").replace("0.6", "0.7"));
+        var loaded =
+                loaded(
+                        other,
+                        other.replace("till,", "desk,")
+                                .replace("0.6", "0.7")
+                                .replace("30080", "30081"));
 
         assertThat(loaded.intent().services()).isEmpty();
         assertThat(loaded.errors())
@@ -172,7 +278,9 @@ class ServiceIntentTest {
 
         assertThat(loaded.intent().services().values())
                 .singleElement()
-                .returns(List.of(IpAddress.parse("10.96.0.5")), ServiceIntent::clusterIps);
+                .returns(
+                        List.of(IpAddress.parse("10.96.0.5")),
+                        service -> service.spec().clusterIps());
         assertThat(loaded.errors())
                 .singleElement()
                 .asString()
@@ -182,11 +290,14 @@ class ServiceIntentTest {
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
+            quoteCharacter = '"',
             textBlock =
                     """
                     clusterIPs: [10.96.0.5]  | clusterIPs: [10.96.0.5, 10.96.0.6] | spec.clusterIPs[1]: is a second
                     port: 80                 | port: 80000                        | spec.ports[0].port: 80000 is out
                     protocol: UDP            | protocol: udp                      | spec.ports[1]: 'udp' is no protocol
+                    Policy: Cluster          | Policy: local                      | write Cluster or Local
+                    labels: { app: till }    | annotations: { selvedge.io/nearest: rack } | 'rack' is no step of nearness
                     timeoutSeconds: 60       | timeoutSeconds: -1                 | write a number from 1 to 86400
                     """)
     void whatNoApiServerWouldTakeIsRefused(String old, String now, String error) {

@@ -14,7 +14,7 @@ final class IdleHeap {
     private static final long GROWTH_MIN = 2 << 20;
 
     /** Above what edges may take: a cloud node's heap is for work, and its pauses are longer. */
-    private static final long SMALL = 64 << 20;
+    private static final long SMALL = 192 << 20;
 
     private final Runtime runtime = Runtime.getRuntime();
     private long left;

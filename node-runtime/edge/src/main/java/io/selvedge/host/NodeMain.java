@@ -35,6 +35,7 @@ public final class NodeMain extends CommandGroup {
                     "doctor",
                     "explain",
                     "ping",
+                    "service",
                     "why-not",
                     "version",
                     "train");
@@ -106,6 +107,7 @@ public final class NodeMain extends CommandGroup {
             case "doctor" -> new DoctorCommand(new NodeSocket());
             case "explain" -> new ExplainCommand(new NodeSocket());
             case "ping" -> new PingCommand(new NodeSocket());
+            case "service" -> new ServiceCommand(new NodeSocket());
             case "why-not" -> new WhyNotCommand(new NodeSocket());
             case "version" -> new VersionCommand();
             case "train" -> new TrainCommand();

@@ -61,6 +61,7 @@ record Checked(
         var wrong = new ArrayList<String>();
         var weak = new ArrayList<String>();
         board.faults().standing().forEach((part, says) -> wrong.add(part + ": " + says));
+        board.notes().standing().forEach((part, says) -> weak.add(part + ": " + says));
         var health = board.tunnels().health();
         health.forEach((peer, known) -> {
             var fault = known.fault();

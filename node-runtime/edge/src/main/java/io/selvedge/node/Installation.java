@@ -16,6 +16,7 @@ import io.selvedge.driver.nft.HostRulesDriver;
 import io.selvedge.driver.nft.NftDriver;
 import io.selvedge.driver.nft.PacketTrace;
 import io.selvedge.driver.nft.Unanswered;
+import io.selvedge.driver.nft.service.NftServiceTable;
 import io.selvedge.fabric.trust.View;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;
@@ -80,14 +81,23 @@ public final class Installation {
             daemons.relay().stop();
             var host = new Commands(List.of());
             var probe = new ProbeNamespace(host, settings.probeNamespace());
-            clear(new CniDriver(settings.cniConfDir(), settings.cniIpamDir()));
+            clear(
+                    new CniDriver(
+                            settings.cniConfDir(),
+                            settings.cniIpamDir(),
+                            settings.services().cniBinDir()));
             clear(new PathRouteDriver(host));
             clear(new IpDriver(host, new TreeSet<>(), new TreeSet<>(), probe));
             removeBridge(host, settings.cniBridge());
             clear(new HostRulesDriver(host, settings.dataDir()));
             clear(new BootFilterDriver(settings.dataDir()));
             clear(new NftDriver(host, settings.dataDir()));
-            for (var table : List.of(PacketTrace.TABLE, Unanswered.TABLE, FloodBrake.TABLE)) {
+            for (var table :
+                    List.of(
+                            NftServiceTable.TABLE,
+                            PacketTrace.TABLE,
+                            Unanswered.TABLE,
+                            FloodBrake.TABLE)) {
                 host.attempt(Map.of(), "", List.of("nft", "delete table " + table));
             }
         }

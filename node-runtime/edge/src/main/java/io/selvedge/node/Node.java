@@ -43,6 +43,7 @@ import io.selvedge.node.paths.PathKeeper;
 import io.selvedge.node.paths.PathsActor;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.report.ReportsActor;
+import io.selvedge.node.services.ServicesActor;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.ChangeTimes;
@@ -187,7 +188,7 @@ public final class Node implements AutoCloseable {
             default ->
                     Objects.requireNonNullElse(
                             cluster.inquiry().answer(words),
-                            "{\"error\":\"unknown; ask status, checks, convergence, metrics, explain A B, ping A"
+                            "{\"error\":\"unknown; ask status, checks, convergence, metrics, service NAME, explain A B, ping A"
                                     + " B COUNT, restart-cluster or GET /v1/openapi.json\"}");
         };
     }
@@ -254,13 +255,7 @@ public final class Node implements AutoCloseable {
         @Override
         public Behavior<FabricActor.Command> fabric(Consumer<NodeInput> core) {
             return FabricActor.create(
-                    settings,
-                    identity,
-                    board,
-                    kernel::changes,
-                    view -> core.accept(new NodeInput.Believed(view)),
-                    underlay -> core.accept(new NodeInput.Surrounded(underlay)),
-                    desk::refused);
+                    settings, identity, board, kernel::changes, core, desk::refused);
         }
 
         @Override
@@ -274,7 +269,11 @@ public final class Node implements AutoCloseable {
                             defaults.forwarders(),
                             new ProbeNamespace(commands, settings.probeNamespace()));
             var nft = new NftDriver(commands, settings.dataDir());
-            var cni = new CniDriver(settings.cniConfDir(), settings.cniIpamDir());
+            var cni =
+                    new CniDriver(
+                            settings.cniConfDir(),
+                            settings.cniIpamDir(),
+                            settings.services().cniBinDir());
             var parts = new ArrayList<Part<?>>();
             parts.add(Part.closing("routes", ip, Plan::ip));
             parts.add(Part.closing("filter", nft, Plan::filter));
@@ -360,6 +359,11 @@ public final class Node implements AutoCloseable {
                             PRESSURE::isHigh,
                             core,
                             board));
+        }
+
+        @Override
+        public Behavior<ServicesActor.Command> services(Consumer<NodeInput> core) {
+            return ServiceShell.of(settings, kernel, ledger, board, core);
         }
 
         private static Consumer<NodeInput> brake() {

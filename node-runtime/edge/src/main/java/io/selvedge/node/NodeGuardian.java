@@ -23,6 +23,7 @@ import io.selvedge.node.fabric.FabricActor;
 import io.selvedge.node.health.HealthActor;
 import io.selvedge.node.paths.PathsActor;
 import io.selvedge.node.report.ReportsActor;
+import io.selvedge.node.services.ServicesActor;
 import io.selvedge.node.status.ChangeTimes;
 import io.selvedge.plan.Plan;
 import java.time.Duration;
@@ -64,6 +65,8 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
 
         Behavior<HealthActor.Command> health(Consumer<NodeInput> core);
 
+        Behavior<ServicesActor.Command> services(Consumer<NodeInput> core);
+
         Behavior<ReportsActor.Command> reports();
 
         /** Told when news come, and when the machine holds what they lead to. */
@@ -93,6 +96,7 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
     private final ActorRef<PathsActor.Command> paths;
     private final ActorRef<HealthActor.Command> health;
     private final ActorRef<ReportsActor.Command> reports;
+    private @Nullable ActorRef<ServicesActor.Command> services;
 
     private NodeGuardian(
             ActorContext<Message> context,
@@ -185,6 +189,8 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
                 paths.tell(new PathsActor.Keep(plan));
                 health.tell(new HealthActor.Keep(plan));
             }
+            case NodeEffect.KeepServices news -> services().tell(new ServicesActor.Keep(news));
+            case NodeEffect.Say(var payload) -> fabric.tell(new FabricActor.Say(payload));
             case NodeEffect.Unplanned(var why) -> family.unplanned(why);
             case NodeEffect.Overlapping(var prefixes) -> family.overlapping(prefixes);
             case NodeEffect.LimitPath(var peer, var mtu) ->
@@ -204,5 +210,21 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
             case NodeEffect.Note(var news) -> family.report(news);
             case NodeEffect.Join(var view) -> family.cluster(view, getContext().getSelf());
         }
+    }
+
+    /** Begun when it is first needed, which is after the filter and the tunnels. */
+    private ActorRef<ServicesActor.Command> services() {
+        if (services == null) {
+            var self = getContext().getSelf();
+            services =
+                    getContext()
+                            .spawn(
+                                    part(
+                                            family.services(what -> self.tell(new Happened(what))),
+                                            self),
+                                    "services",
+                                    DispatcherSelector.fromConfig("selvedge.blocking"));
+        }
+        return services;
     }
 }

@@ -23,6 +23,7 @@ import io.selvedge.node.fabric.FabricActor;
 import io.selvedge.node.health.HealthActor;
 import io.selvedge.node.paths.PathsActor;
 import io.selvedge.node.report.ReportsActor;
+import io.selvedge.node.services.ServicesActor;
 import io.selvedge.node.status.ChangeTimes;
 import io.selvedge.node.status.StatusBoard;
 import io.selvedge.node.testing.SmallFabric;
@@ -196,6 +197,11 @@ class NodeGuardianTest {
         @Override
         public Behavior<HealthActor.Command> health(Consumer<NodeInput> core) {
             return forward(health);
+        }
+
+        @Override
+        public Behavior<ServicesActor.Command> services(Consumer<NodeInput> core) {
+            return Behaviors.ignore();
         }
 
         @Override

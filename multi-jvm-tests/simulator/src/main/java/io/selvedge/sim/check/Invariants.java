@@ -10,6 +10,7 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.Slot;
 import io.selvedge.model.Version;
+import io.selvedge.node.core.NodeEffect;
 import io.selvedge.plan.FilterResource.Pair;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.Planned;
@@ -257,6 +258,11 @@ public final class Invariants implements Witness {
                 () ->
                         "node %d keeps an association with the revoked %s"
                                 .formatted(node.number(), sa.connection().remoteId()));
+    }
+
+    @Override
+    public void served(SimNode node, NodeEffect.KeepServices told) {
+        new ServiceChecks(world).check(node, told);
     }
 
     /** Whoever is known to be revoked is not listened to. */

@@ -46,6 +46,11 @@ public sealed interface Act {
     /** A node gets another range for its pods, or it is taken back. */
     record PodsOfNode(long at, int node, boolean more) implements Act {}
 
+    /** A node starts its pod of a service, anew if it had one: with another address. */
+    record PodStarts(long at, int node, int service) implements Act {}
+
+    record PodEnds(long at, int node, int service) implements Act {}
+
     /** A node is wanted no more: its key is revoked. */
     record Removed(long at, int node) implements Act {}
 

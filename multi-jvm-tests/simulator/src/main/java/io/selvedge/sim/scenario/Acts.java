@@ -46,6 +46,8 @@ final class Acts {
             case Joins(_, _, var one) -> one == node;
             case Leaves(_, _, var one) -> one == node;
             case PodsOfAll _ -> false;
+            case Act.PodStarts(_, var one, _) -> one == node;
+            case Act.PodEnds(_, var one, _) -> one == node;
             case PodsOfNode(_, var one, _) -> one == node;
             case Removed(_, var one) -> one == node;
             case DriverFaults(_, var one, _, _, _) -> one == node;

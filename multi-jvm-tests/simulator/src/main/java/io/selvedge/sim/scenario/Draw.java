@@ -74,6 +74,7 @@ public final class Draw {
         var links = links();
         losses();
         ranges();
+        services();
         return new Scenario(seed, sites, members, communities, links, acts, until, healLoss);
     }
 
@@ -292,6 +293,20 @@ public final class Draw {
                         acts.add(new Act.PodsOfNode(at, node, true));
                         acts.add(new Act.PodsOfNode(at + random.nextLong(3_000), node, false));
                     });
+        }
+    }
+
+    /** Pods are there from the start, and others come and go whatever is cut then. */
+    private void services() {
+        if (random.nextInt(3) == 0) {
+            many(8, _ -> acts.add(new Act.PodStarts(0, node(), random.nextInt(3))));
+            many(
+                    10,
+                    at ->
+                            acts.add(
+                                    random.nextInt(3) == 0
+                                            ? new Act.PodEnds(at, node(), random.nextInt(3))
+                                            : new Act.PodStarts(at, node(), random.nextInt(3))));
         }
     }
 

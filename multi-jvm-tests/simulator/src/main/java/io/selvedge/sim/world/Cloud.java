@@ -49,6 +49,7 @@ public final class Cloud {
     private final List<SortedSet<Integer>> communities = new ArrayList<>();
     private final SortedMap<String, List<IpAddress>> connectors;
     private FabricIntent fabric;
+    private SortedMap<String, Intent.ServiceIntent> services = new TreeMap<>();
     private int read;
 
     Cloud(Scenario scenario, Underlay underlay, FakeSigner notary, Trusted trusted) {
@@ -129,6 +130,13 @@ public final class Cloud {
         communities.forEach(each -> each.remove(node));
     }
 
+    /** True when these are others than before. */
+    boolean want(SortedMap<String, Intent.ServiceIntent> wanted) {
+        boolean news = !wanted.equals(services);
+        services = wanted;
+        return news;
+    }
+
     /** Whether the node is wanted still. */
     public boolean wants(int node) {
         return nodes.containsKey(name(node));
@@ -150,7 +158,9 @@ public final class Cloud {
             wanted.put("c" + i, new CommunityIntent("c" + i, members));
         }
         try {
-            feed.fulfil(new Feed.Wish(new Intent(fabric, nodes, wanted), keys, new TreeSet<>()));
+            feed.fulfil(
+                    new Feed.Wish(
+                            new Intent(fabric, nodes, wanted, services), keys, new TreeSet<>()));
         } catch (Feed.Unanswered told) {
             // What was decided before the journal failed is published all the same.
         } catch (InterruptedException never) {

@@ -100,6 +100,8 @@ public final class Director {
                 world.cloud().podsOf(node, more);
                 world.intentChanged();
             }
+            case Act.PodStarts(_, var node, var service) -> world.workloads().start(node, service);
+            case Act.PodEnds(_, var node, var service) -> world.workloads().end(node, service);
             case Removed(_, var node) -> {
                 world.cloud().remove(node);
                 world.intentChanged();

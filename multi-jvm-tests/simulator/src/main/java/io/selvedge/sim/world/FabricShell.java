@@ -168,6 +168,7 @@ final class FabricShell {
                 world.witness().believed(node, view);
                 core.accept(new NodeInput.Believed(view));
             }
+            case FabricEffect.Serve(var services) -> core.accept(new NodeInput.Served(services));
             case FabricEffect.Refused(var from, var cause, var detail) ->
                     world.trace(
                             node.number(),

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
+import io.selvedge.driver.memory.MemoryServiceTable;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.Conflist;
@@ -23,6 +24,7 @@ public final class Machine {
     private final KernelPart<FilterResource> filter;
     private final KernelPart<Conflist> cni;
     private final KernelPart<IpResource> paths;
+    private final MemoryServiceTable services = new MemoryServiceTable();
     private final InjectedFaults relayFaults;
     private final InjectedFaults directFaults;
     private final IkeDaemon relay;
@@ -59,6 +61,10 @@ public final class Machine {
 
     public KernelPart<IpResource> paths() {
         return paths;
+    }
+
+    public MemoryServiceTable services() {
+        return services;
     }
 
     public IkeDaemon relay() {
@@ -103,6 +109,7 @@ public final class Machine {
         filter.clear();
         cni.clear();
         paths.clear();
+        services.drift();
         relay.stop();
         if (direct != null) {
             direct.stop();

@@ -165,6 +165,7 @@ public final class SimNode {
         loseWhatTheCodeDoesNotKeep();
         if (reboot) {
             machine.switchOff();
+            world.workloads().reboot(number);
         }
     }
 
@@ -233,6 +234,10 @@ public final class SimNode {
     /** A control datagram has arrived for one of the node's addresses. */
     void receive(int from, IpAddress source, Bytes datagram) {
         with(running -> running.receive(from, source, datagram));
+    }
+
+    void podsChanged() {
+        later(100, () -> with(SimProcess::podsChanged));
     }
 
     void knocked(Knock door) {

@@ -34,6 +34,7 @@ public final class SimProcess {
     private final NodeCore core;
     private final FabricShell fabric;
     private final MachineShell machine;
+    private final ServicesShell services;
     private long looks;
     private boolean hasAuthority;
 
@@ -42,6 +43,7 @@ public final class SimProcess {
         this.core = new NodeCore(node.world().code().planner(node), INTERVAL, BACKOFF);
         this.fabric = new FabricShell(node, enrolment, this::happened);
         this.machine = new MachineShell(node, this::happened);
+        this.services = new ServicesShell(node, this::happened);
     }
 
     void start() {
@@ -72,7 +74,7 @@ public final class SimProcess {
 
     /** Operations given to the machine so far. */
     public long operations() {
-        return machine.operations();
+        return machine.operations() + services.operations();
     }
 
     /** Its drivers do not answer for a while. */
@@ -86,6 +88,10 @@ public final class SimProcess {
 
     void overhear(Bytes announcement) {
         fabric.overhear(announcement);
+    }
+
+    void podsChanged() {
+        services.podsChanged();
     }
 
     void knocked(Knock door) {
@@ -128,6 +134,8 @@ public final class SimProcess {
             case NodeEffect.Reach(var peers) -> input(new FabricInput.Reached(peers));
             case NodeEffect.Sight(var peers) -> input(new FabricInput.Sighted(peers));
             case NodeEffect.Publish(var records) -> input(new FabricInput.Published(records));
+            case NodeEffect.KeepServices news -> services.keep(news);
+            case NodeEffect.Say(var payload) -> input(new FabricInput.Said(payload));
             case NodeEffect.Join _ -> beginAuthority();
             case NodeEffect.Believe _, NodeEffect.Note _ -> {} // nobody here takes reports
         }

@@ -6,6 +6,7 @@ import io.selvedge.fabric.node.FabricEffect;
 import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Bytes;
+import io.selvedge.node.core.NodeEffect;
 import io.selvedge.plan.Plan;
 import java.util.List;
 
@@ -36,6 +37,9 @@ public interface Witness {
 
     /** The node has looked at the paths of the plan that it keeps, and done what was to be done. */
     default void looked(SimNode node, Plan kept) {}
+
+    /** The node has brought its service rules to what it was told. */
+    default void served(SimNode node, NodeEffect.KeepServices told) {}
 
     /** A datagram of one node led to something at another. */
     default void received(SimNode at, int from, List<FabricEffect> effects) {}

@@ -45,6 +45,7 @@ public final class World {
     private final List<SimNode> nodes = new ArrayList<>();
     private final Cloud cloud;
     private final Packets packets;
+    private final Workloads workloads = new Workloads(this);
     private final Trace trace;
     private final SplittableRandom random;
     private LinkFaults links = LinkFaults.NONE;
@@ -121,6 +122,10 @@ public final class World {
 
     public Cloud cloud() {
         return cloud;
+    }
+
+    public Workloads workloads() {
+        return workloads;
     }
 
     public Packets packets() {

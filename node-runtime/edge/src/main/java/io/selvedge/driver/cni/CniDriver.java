@@ -40,12 +40,16 @@ public final class CniDriver implements Driver<Conflist> {
 
     private final Path folder;
     private final Path file;
-    private final Path ipamDir;
+    private final StickyIpam addresses;
 
-    public CniDriver(Path confDir, Path ipamDir) {
+    /**
+     * @param binDir where the runtime looks for plugins; null where pods do not keep their
+     *     addresses
+     */
+    public CniDriver(Path confDir, Path ipamDir, @Nullable Path binDir) {
         this.folder = confDir;
         this.file = confDir.resolve(FILE);
-        this.ipamDir = ipamDir;
+        this.addresses = new StickyIpam(binDir, ipamDir);
     }
 
     @Override
@@ -57,8 +61,8 @@ public final class CniDriver implements Driver<Conflist> {
     public SortedSet<String> observe() throws IOException {
         var keys = new TreeSet<String>();
         if (Files.exists(file)) {
-            var read = ConflistJson.parse(text(), ipamDir);
-            keys.add(read.map(Conflist::key).orElse(ALTERED));
+            var read = ConflistJson.parse(text(), addresses);
+            keys.add(addresses.stands() ? read.map(Conflist::key).orElse(ALTERED) : ALTERED);
         }
         return keys;
     }
@@ -69,7 +73,7 @@ public final class CniDriver implements Driver<Conflist> {
             return null;
         }
         var ousted = ousted();
-        var standing = ConflistJson.parse(text(), ipamDir);
+        var standing = ConflistJson.parse(text(), addresses);
         return ousted != null || standing.isEmpty() ? ousted : left(standing.get());
     }
 
@@ -90,7 +94,7 @@ public final class CniDriver implements Driver<Conflist> {
 
     /** Pods keep the addresses that they were given, also when the node is given other ranges. */
     private @Nullable String left(Conflist standing) throws IOException {
-        var leases = ipamDir.resolve(standing.name());
+        var leases = addresses.ipamDir().resolve(standing.name());
         if (!Files.isDirectory(leases)) {
             return null;
         }
@@ -126,12 +130,14 @@ public final class CniDriver implements Driver<Conflist> {
             throw new IllegalArgumentException("a node has one conflist, not " + diff.add());
         }
         if (!diff.add().isEmpty()) {
-            var wanted = ConflistJson.render(diff.add().getFirst().resource(), ipamDir);
+            var wanted = ConflistJson.render(diff.add().getFirst().resource(), addresses);
+            addresses.install();
             if (!Files.exists(file) || !text().equals(wanted)) {
                 AtomicFile.write(file, wanted);
             }
         } else if (!Collections.disjoint(observe(), diff.remove())) {
             AtomicFile.delete(file);
+            addresses.remove();
         }
     }
 

@@ -6,7 +6,6 @@ import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.model.Cidr;
 import io.selvedge.plan.Conflist;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,14 +18,11 @@ import java.util.TreeSet;
 final class ConflistJson {
     private ConflistJson() {}
 
-    /**
-     * @param ipamDir where host-local remembers the addresses it gave away
-     */
-    static String render(Conflist conflist, Path ipamDir) throws IOException {
+    static String render(Conflist conflist, StickyIpam addresses) throws IOException {
         var ranges = conflist.podCidrs().stream().map(cidr -> List.of(range(cidr))).toList();
         var ipam = new LinkedHashMap<String, Object>();
-        ipam.put("type", "host-local");
-        ipam.put("dataDir", ipamDir.toString());
+        ipam.put("type", addresses.type());
+        ipam.put("dataDir", addresses.ipamDir().toString());
         ipam.put("ranges", ranges);
 
         var bridge = new LinkedHashMap<String, Object>();
@@ -52,7 +48,7 @@ final class ConflistJson {
     }
 
     /** The list that this text says; none if it says anything else than what we would write. */
-    static Optional<Conflist> parse(String text, Path ipamDir) {
+    static Optional<Conflist> parse(String text, StickyIpam addresses) {
         try {
             var list = JSON.std.mapFrom(text);
             if (list.get("plugins") instanceof List<?> plugins
@@ -68,7 +64,7 @@ final class ConflistJson {
                 }
                 var name = String.valueOf(list.get("name"));
                 var read = new Conflist(name, String.valueOf(bridge.get("bridge")), mtu, cidrs);
-                return Optional.of(read).filter(each -> isOurs(each, ipamDir, text));
+                return Optional.of(read).filter(each -> isOurs(each, addresses, text));
             }
         } catch (IOException | IllegalArgumentException | NoSuchElementException broken) {
             return Optional.empty();
@@ -87,9 +83,9 @@ final class ConflistJson {
         return range;
     }
 
-    private static boolean isOurs(Conflist conflist, Path ipamDir, String text) {
+    private static boolean isOurs(Conflist conflist, StickyIpam addresses, String text) {
         try {
-            return render(conflist, ipamDir).equals(text);
+            return render(conflist, addresses).equals(text);
         } catch (IOException unprintable) {
             return false;
         }

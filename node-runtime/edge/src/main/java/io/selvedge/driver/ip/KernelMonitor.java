@@ -4,6 +4,7 @@ package io.selvedge.driver.ip;
 
 import io.selvedge.driver.Commands;
 import io.selvedge.driver.Companion;
+import io.selvedge.driver.netlink.Netlink;
 import io.selvedge.plan.NodeDefaults;
 import java.io.IOException;
 import java.time.Duration;
@@ -15,6 +16,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntConsumer;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -25,7 +27,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Tells when anybody took something of ours from the kernel: a device, an address, a route, a rule,
  * an element of the filter; or stopped a device from forwarding, or has a route among ours. By what
- * the kernel says over netlink to ip-monitor(8) and an {@link NftSocket}, of which what this node
+ * the kernel says over netlink to ip-monitor(8) and an {@link NftEvent}, of which what this node
  * adds is the most, and no news. Changes that come together are told once, and no more than one a
  * second: whoever is told looks at everything anyway. Where one of the two cannot run, it tells
  * every few seconds, whatever happened.
@@ -61,6 +63,7 @@ public final class KernelMonitor implements AutoCloseable {
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private final List<Runnable> foreignListeners = new CopyOnWriteArrayList<>();
     private final Map<String, Runnable> quotas = new ConcurrentHashMap<>();
+    private final Map<String, IntConsumer> touched = new ConcurrentHashMap<>();
     private final Set<Companion> running = ConcurrentHashMap.newKeySet();
     private final AtomicLong changes = new AtomicLong();
     private final AtomicBoolean due = new AtomicBoolean();
@@ -114,6 +117,14 @@ public final class KernelMonitor implements AutoCloseable {
         quotas.put(table, listener);
     }
 
+    /**
+     * Tells the listener, at once and each time, the netlink port of who changes a table; 0 when
+     * somebody may have.
+     */
+    public void onTouch(String table, IntConsumer listener) {
+        touched.put(table, listener);
+    }
+
     /** Grows whenever devices, addresses or routes of this host may have become others. */
     public long changes() {
         return changes.get();
@@ -160,6 +171,7 @@ public final class KernelMonitor implements AutoCloseable {
                 }
             }
             tell();
+            touched.values().forEach(listener -> listener.accept(0));
             LockSupport.parkNanos(BLIND.toNanos());
         }
     }
@@ -179,14 +191,15 @@ public final class KernelMonitor implements AutoCloseable {
 
     /** After it was closed, until the kernel's next word. */
     private void listenToNft() throws IOException {
-        try (var socket = new NftSocket()) {
+        try (var socket = new Netlink(Netlink.NFTABLES)) {
             tellSoon();
             for (var events = socket.next(); !closed; events = socket.next()) {
                 if (events == null) {
                     hear(true, true);
+                    touched.values().forEach(listener -> listener.accept(0));
                     LockSupport.parkNanos(SETTLING.toNanos());
                 } else {
-                    events.forEach(this::heed);
+                    NftEvent.read(events).forEach(this::heed);
                 }
             }
         }
@@ -194,7 +207,9 @@ public final class KernelMonitor implements AutoCloseable {
 
     private void heed(NftEvent event) {
         var table = event.table();
+        touched.getOrDefault(table, _ -> {}).accept(event.sender());
         switch (event.kind()) {
+            case FILLED -> {}
             case RULED -> hear(!table.startsWith(FILTER), table.equals(FILTER));
             case REMOVED -> hear(false, table.equals(FILTER) || table.equals(FILTER + "-hosts"));
             case USED_UP -> quotas.getOrDefault(table, () -> {}).run();

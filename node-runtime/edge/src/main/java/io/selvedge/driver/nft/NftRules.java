@@ -47,6 +47,7 @@ final class NftRules {
         var rules = new NftRules(skeleton);
         rules.near();
         rules.host();
+        rules.served();
         rules.strangers();
         rules.floods();
         rules.hooks();
@@ -89,6 +90,7 @@ final class NftRules {
         }
         output.add("oifname != " + inside + " jump near");
         output.add("ct status dnat jump host");
+        families("IP saddr @servicesN IP daddr @ownN tcp flags rst accept", output);
         families("IP daddr @openN " + unprotected("saddr") + " accept", output);
         output.add("jump judge");
         chain(
@@ -100,6 +102,27 @@ final class NftRules {
     /** What came for the gateway and was given to the host's own address is judged as it came. */
     private void host() {
         chain("host", "", family("ct original IP saddr . ct original IP daddr @pairsN accept"));
+    }
+
+    /**
+     * What a service has translated is judged as it is on the wire. A first packet has yet to get
+     * its source, without which no tunnel takes it, and is judged by the other end alone.
+     */
+    private void served() {
+        var tunnels = names(skeleton.tunnelDevices());
+        var lines = new ArrayList<String>();
+        families("ct reply IP daddr . ct reply IP saddr @pairsN accept", lines);
+        families(
+                "ct original IP daddr @servicesN "
+                        + unprotected("saddr").replace("IP", "ct reply IP")
+                        + " accept",
+                lines);
+        lines.add("ct status confirmed return");
+        families("ct original IP daddr @servicesN fib saddr type local accept", lines);
+        families(
+                "iifname != %s oifname %1$s %s accept".formatted(tunnels, unprotected("saddr")),
+                lines);
+        chain("served", "", lines.toArray(String[]::new));
     }
 
     /** The host's own network, where its addresses are among the protected ones. */
@@ -118,6 +141,7 @@ final class NftRules {
                 "icmpv6 type { nd-router-solicit, nd-router-advert, nd-neighbor-solicit,"
                         + " nd-neighbor-advert } ip6 hoplimit 255 accept");
         families("IP saddr . IP daddr @pairsN accept", lines);
+        lines.add("ct status dnat jump served");
         families("IP saddr @cloudN IP daddr @openN accept", lines);
         families("IP saddr @openN IP daddr @cloudN accept", lines);
         families("IP daddr @servicesN counter name \"service_dropped\" drop", lines);

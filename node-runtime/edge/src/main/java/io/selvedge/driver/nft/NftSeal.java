@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * its own way, so the listing is compared with itself. Without a seal the skeleton counts as
  * missing, which costs one more replacement and no packet.
  */
-final class NftSeal {
+public final class NftSeal {
     /** Changes with every change of our rules, so that a new version replaces those of an old. */
     private static final String RULES =
             digest(
@@ -74,7 +74,7 @@ final class NftSeal {
         Files.deleteIfExists(file);
     }
 
-    static String digest(String text) {
+    public static String digest(String text) {
         try {
             var sha = MessageDigest.getInstance("SHA-256");
             return HexFormat.of().formatHex(sha.digest(text.getBytes(StandardCharsets.UTF_8)));

@@ -19,19 +19,19 @@ import io.selvedge.fabric.node.SenderRates;
 import io.selvedge.fabric.record.RecordVerifier;
 import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.fabric.trust.Sighting;
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
+import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.StatusBoard;
 import io.selvedge.node.status.SteadyClock;
 import io.selvedge.node.store.RecordFile;
 import io.selvedge.node.store.SequenceFile;
-import io.selvedge.plan.HostNetwork;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -81,6 +81,9 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
     /** Records that the authority on this node has published. */
     public record Publish(Collection<SignedRecord> records) implements Command {}
 
+    /** What this node says of itself. */
+    public record Say(Payload payload) implements Command {}
+
     /** Asks for what is held that was written with a key. */
     public record Give(RecordKey writer, CompletableFuture<List<SignedRecord>> answer)
             implements Command {}
@@ -108,8 +111,7 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
     private final SequenceFile versions;
     private final StatusBoard board;
     private final NetworkLooks looks;
-    private final Consumer<View> believed;
-    private final Consumer<HostNetwork> surrounded;
+    private final Consumer<NodeInput> core;
     private final BiConsumer<String, String> refused;
     private final InstantSource clock = SteadyClock.CLOCK;
     private final RandomGenerator random = new SplittableRandom();
@@ -132,16 +134,14 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
             Identity identity,
             StatusBoard board,
             LongSupplier changes,
-            Consumer<View> believed,
-            Consumer<HostNetwork> surrounded,
+            Consumer<NodeInput> core,
             BiConsumer<String, String> refused)
             throws IOException {
         super(context);
         this.settings = settings;
         this.board = board;
         this.looks = new NetworkLooks(changes);
-        this.believed = believed;
-        this.surrounded = surrounded;
+        this.core = core;
         this.refused = refused;
         this.self = identity.subject();
         this.file = file;
@@ -179,7 +179,7 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
      * Starts from the records on disk and those of the enrolment.
      *
      * @param changes grows when the host's devices, addresses or routes may have changed
-     * @param surrounded told of the host's own network at each look
+     * @param core told what is believed, and of the host's own network at each look
      * @param refused told who sent what was not taken in, and why; must not block
      */
     public static Behavior<Command> create(
@@ -187,8 +187,7 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
             Identity identity,
             StatusBoard board,
             LongSupplier changes,
-            Consumer<View> believed,
-            Consumer<HostNetwork> surrounded,
+            Consumer<NodeInput> core,
             BiConsumer<String, String> refused) {
         return Behaviors.setup(context ->
                 Behaviors.withTimers(timers -> {
@@ -199,15 +198,7 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
                                     new RecordVerifier());
                     try {
                         return new FabricActor(
-                                context,
-                                timers,
-                                file,
-                                settings,
-                                identity,
-                                board,
-                                changes,
-                                believed,
-                                surrounded,
+                                context, timers, file, settings, identity, board, changes, core,
                                 refused);
                     } catch (IOException | RuntimeException failed) {
                         file.close(); // or the next start would find it taken
@@ -240,6 +231,7 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
                 .onMessage(
                         Publish.class,
                         publish -> turn(new FabricInput.Published(publish.records())))
+                .onMessage(Say.class, say -> turn(new FabricInput.Said(say.payload())))
                 .onMessage(Give.class, this::onGive)
                 .onMessage(Reach.class, reach -> turn(new FabricInput.Reached(reach.peers())))
                 .onMessage(Sighted.class, seen -> turn(new FabricInput.Sighted(seen.peers())))
@@ -309,7 +301,7 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
         List<IpAddress> addresses;
         try {
             addresses = underlay.now();
-            surrounded.accept(underlay.prefixes());
+            core.accept(new NodeInput.Surrounded(underlay.prefixes()));
         } catch (IOException inFlux) {
             looks.failed();
             LOG.atDebug().setCause(inFlux).log("underlay addresses not read; they are, soon");
@@ -341,9 +333,12 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
                 case FabricEffect.Send(var to, var datagram) -> send(to, datagram);
                 case FabricEffect.Announce(var announcement) -> lan.announce(announcement);
                 case FabricEffect.Believe(var view) -> {
-                    believe(view);
+                    core.accept(new NodeInput.Believed(view));
+                    lan.believe(view);
                     leaveStatus();
                 }
+                case FabricEffect.Serve(var services) ->
+                        core.accept(new NodeInput.Served(services));
                 case FabricEffect.Refused(var from, var cause, var detail) -> {
                     LOG.atDebug().addKeyValue("from", from).log("refused, {}: {}", cause, detail);
                     refused.accept(from, cause + ": " + detail);
@@ -356,11 +351,6 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
             }
         }
         node.settle();
-    }
-
-    private void believe(View view) {
-        believed.accept(view);
-        lan.believe(view);
     }
 
     private void send(IpAddress to, Bytes datagram) {

@@ -12,12 +12,14 @@ import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.selvedge.driver.Commands;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.health.Silence.Kind;
 import io.selvedge.node.paths.FpingProber;
 import io.selvedge.node.paths.Knocker;
 import io.selvedge.node.paths.Prober;
 import io.selvedge.node.status.StatusBoard;
+import io.selvedge.paths.Distances;
 import io.selvedge.paths.Health;
 import io.selvedge.paths.Knock;
 import io.selvedge.paths.PeerHealth;
@@ -28,11 +30,13 @@ import io.selvedge.paths.Proofs;
 import io.selvedge.paths.Proofs.Proof;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
+import io.selvedge.plan.service.LinkStates;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -75,7 +79,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     /** The machine holds this plan now. */
     public record Keep(Plan plan) implements Command {}
 
-    private record Answered(IpAddress address) implements Command {}
+    private record Answered(IpAddress address, double millis) implements Command {}
 
     private record Missed(IpAddress address) implements Command {}
 
@@ -128,6 +132,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private final Diagnosis diagnosis;
     private final FpingProber.Listener listener;
     private final Proofs proofs = new Proofs();
+    private final Distances distances = new Distances();
     private final Reasons reasons = new Reasons();
     private final Searches searches;
     private final Map<Probe, Prober> probers = new HashMap<>();
@@ -140,6 +145,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
 
     private @Nullable Plan plan;
     private @Nullable NodeInput told;
+    private Map<Subject, LinkStates.Probed> probed = Map.of();
 
     private HealthActor(
             ActorContext<Command> context, TimerScheduler<Command> timers, Parts parts) {
@@ -157,7 +163,12 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
                 new FpingProber.Listener() {
                     @Override
                     public void answered(IpAddress address) {
-                        self.tell(new Answered(address));
+                        answered(address, 0);
+                    }
+
+                    @Override
+                    public void answered(IpAddress address, double millis) {
+                        self.tell(new Answered(address, millis));
                     }
 
                     @Override
@@ -219,6 +230,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
                                                         listener))
                         .watch(targets, targets));
         proofs.retain(all);
+        distances.retain(all);
         return this;
     }
 
@@ -234,6 +246,13 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private Behavior<Command> onAnswered(Answered answer) {
         boolean carried = proofs.of(answer.address(), now()).health() == Health.CARRIES;
         proofs.answered(answer.address(), now());
+        // A machine that is busy is far from all; and who has no services need not know at once.
+        if (!parts.busy().getAsBoolean()
+                && distances.answered(answer.address(), answer.millis(), now())
+                && parts.board().serving().around() != null) {
+            probers.values()
+                    .forEach(prober -> prober.doubt(new TreeSet<>(Set.of(answer.address()))));
+        }
         tellOfConnector();
         if (!carried && !timers.isTimerActive(SOON)) {
             timers.startSingleTimer(SOON, new Tick(), SOON);
@@ -298,7 +317,23 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         searchReasons(current);
         searches.endRound();
         parts.board().leave(new StatusBoard.Tunnels(healths));
+        tellOfPeers(current, healths);
         return this;
+    }
+
+    private void tellOfPeers(Plan current, Map<String, PeerHealth> healths) {
+        var now = new HashMap<Subject, LinkStates.Probed>();
+        for (var peer : current.peers().values()) {
+            now.put(
+                    peer.peer(),
+                    new LinkStates.Probed(
+                            Objects.requireNonNull(healths.get(peer.name())).health(),
+                            distances.of(ways.of(current, peer).getFirst().target())));
+        }
+        if (!now.equals(probed)) {
+            probed = now;
+            parts.core().accept(new NodeInput.Probed(now));
+        }
     }
 
     /** A way that came back is told as soon as one that fell. */

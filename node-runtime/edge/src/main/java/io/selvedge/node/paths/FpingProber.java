@@ -49,6 +49,8 @@ public final class FpingProber implements Prober {
     private static final Pattern IN_VAIN =
             Pattern.compile("([0-9a-f.:]+) +: xmt/rcv/%loss = (\\d+)/0/100%");
 
+    private static final Pattern ROUND_TRIP = Pattern.compile(" bytes, (\\d+(?:\\.\\d+)?) ms");
+
     /** Answers that end a doubt. */
     private static final int PROVEN = 10;
 
@@ -108,6 +110,11 @@ public final class FpingProber implements Prober {
     /** Told what became of each probe, by any thread. */
     public interface Listener {
         void answered(IpAddress address);
+
+        /** The same, with how long the answer took. */
+        default void answered(IpAddress address, double millis) {
+            answered(address);
+        }
 
         /** No answer came in time. */
         default void missed(IpAddress address) {}
@@ -334,7 +341,7 @@ public final class FpingProber implements Prober {
             if (address != null) {
                 told.add(address);
                 answering.add(address);
-                listener.answered(address);
+                listener.answered(address, roundTrip(line));
                 if (lost.remove(address) != null) {
                     doubted.add(address); // It is back, which is worth more than one answer.
                     alertness.raise();
@@ -379,6 +386,12 @@ public final class FpingProber implements Prober {
     /** The address that a line of fping's says answered, or null. */
     static @Nullable IpAddress answering(String line) {
         return line.contains(" bytes, ") ? address(line) : null;
+    }
+
+    /** In milliseconds, of a line that tells of an answer. */
+    static double roundTrip(String line) {
+        var said = ROUND_TRIP.matcher(line);
+        return said.find() ? Double.parseDouble(said.group(1)) : 0;
     }
 
     /** What fping(8) tells at its end of an address that it got no answer from. */

@@ -36,8 +36,13 @@ public final class ProbeCounts {
         return new Listener() {
             @Override
             public void answered(IpAddress address) {
+                answered(address, 0);
+            }
+
+            @Override
+            public void answered(IpAddress address, double millis) {
                 count.answered().incrementAndGet();
-                listener.answered(address);
+                listener.answered(address, millis);
             }
 
             @Override

@@ -77,6 +77,7 @@ public record NodeSettings(
     }
 
     static NodeSettings of(Config config) {
+        var _ = ServiceSettings.of(config);
         return new NodeSettings(
                 required(config, "name"),
                 Path.of(required(config, "data-dir")),
@@ -99,6 +100,10 @@ public record NodeSettings(
                 port(config, "authority.api-port"),
                 config.getInt("metrics.port") == 0 ? 0 : port(config, "metrics.port"),
                 config);
+    }
+
+    public ServiceSettings services() {
+        return ServiceSettings.of(all);
     }
 
     /** What a node with these roles takes from its settings for its plan. */

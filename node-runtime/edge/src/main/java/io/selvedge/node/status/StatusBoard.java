@@ -3,6 +3,7 @@
 package io.selvedge.node.status;
 
 import io.selvedge.fabric.gossip.Refusal;
+import io.selvedge.fabric.service.Services;
 import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload.NodeGrant;
@@ -12,6 +13,7 @@ import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.paths.Proofs;
 import io.selvedge.plan.Plan;
+import io.selvedge.plan.service.Surroundings;
 import io.selvedge.report.Outbox;
 import java.time.Instant;
 import java.util.Collections;
@@ -95,6 +97,14 @@ public final class StatusBoard {
         }
     }
 
+    /**
+     * What the service rules were last made of.
+     *
+     * @param around null where the node has none
+     * @param podSource who tells which pods run; empty for nobody
+     */
+    public record Serving(Services services, @Nullable Surroundings around, String podSource) {}
+
     /** The part of {@link #faults()} that says that this machine is no node any more. */
     public static final String GRANT = "grant";
 
@@ -102,6 +112,7 @@ public final class StatusBoard {
             new Fabric(null, new TreeMap<>(), false, false, new TreeMap<>(), Gossiped.NOTHING);
 
     private final Faults faults = new Faults();
+    private final Faults notes = new Faults();
     private final Heartbeats heartbeats = new Heartbeats(System::nanoTime);
     private final ChangeTimes changes = new ChangeTimes(() -> health() == Health.CARRIES);
     private final Arrivals arrivals = new Arrivals();
@@ -109,6 +120,7 @@ public final class StatusBoard {
             new ConcurrentSkipListMap<>();
     private volatile Reports reports = new Reports(null, null);
     private volatile Fabric fabric = NOTHING;
+    private volatile Serving serving = new Serving(Services.NONE, null, "");
     private volatile @Nullable Decided decided;
     private volatile Machine machine = new Machine(null, false);
     private final CompletableFuture<Void> begun = new CompletableFuture<>();
@@ -118,6 +130,19 @@ public final class StatusBoard {
     /** What is wrong now; anybody may say. */
     public Faults faults() {
         return faults;
+    }
+
+    /** What people should know, though all carries. */
+    public Faults notes() {
+        return notes;
+    }
+
+    public Serving serving() {
+        return serving;
+    }
+
+    public void leave(Serving snapshot) {
+        serving = snapshot;
     }
 
     /** Whose thread runs. */

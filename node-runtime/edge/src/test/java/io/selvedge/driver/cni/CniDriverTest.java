@@ -30,7 +30,7 @@ class CniDriverTest extends CniContract {
 
     @Override
     protected Driver<Conflist> opened() {
-        return new CniDriver(folder.resolve("net.d"), IPAM);
+        return new CniDriver(folder.resolve("net.d"), IPAM, null);
     }
 
     @Override
@@ -41,7 +41,8 @@ class CniDriverTest extends CniContract {
     @Test
     void itIsWrittenAsTheSpecificationSpellsIt() throws IOException {
         Golden.assertEquals(
-                "cni/10-selvedge.conflist", ConflistJson.render(first().getFirst(), IPAM));
+                "cni/10-selvedge.conflist",
+                ConflistJson.render(first().getFirst(), new StickyIpam(null, IPAM)));
     }
 
     @ParameterizedTest
@@ -72,7 +73,7 @@ class CniDriverTest extends CniContract {
     @Test
     void podsOfAFormerRangeAreNamed() throws IOException {
         var conflist = first().getFirst();
-        var driver = new CniDriver(folder.resolve("net.d"), folder);
+        var driver = new CniDriver(folder.resolve("net.d"), folder, null);
         var wanted = new TreeMap<String, Planned<Conflist>>();
         wanted.put(conflist.key(), new Planned<>(conflist, new Reason("test", List.of())));
         driver.apply(Diff.between(driver.observe(), wanted));

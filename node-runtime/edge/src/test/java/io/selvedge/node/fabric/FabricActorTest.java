@@ -10,6 +10,7 @@ import akka.actor.typed.ActorRef;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Subject;
+import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.StatusBoard;
 import io.selvedge.node.testing.SmallFabric;
@@ -120,8 +121,11 @@ class FabricActorTest {
                         of.identity(node, folder.resolve("ike.key")),
                         board,
                         () -> 0,
-                        view::set,
-                        _ -> {},
+                        input -> {
+                            if (input instanceof NodeInput.Believed believed) {
+                                view.set(believed.view());
+                            }
+                        },
                         (_, _) -> {});
         return new Life(kit.spawn(behavior), view, board);
     }

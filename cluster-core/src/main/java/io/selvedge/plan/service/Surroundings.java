@@ -1,0 +1,262 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan.service;
+
+import io.selvedge.fabric.trust.View;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.ServiceSpec.Nearness;
+import io.selvedge.model.Subject;
+import io.selvedge.plan.FilterResource;
+import io.selvedge.plan.PeerPlan;
+import io.selvedge.plan.Plan;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** How all that may answer for a service lies, as seen from one node at one moment. Immutable. */
+public final class Surroundings {
+    private final View view;
+    private final Plan plan;
+    private final NodeGrant own;
+    private final ServiceGround ground;
+    private final Map<Subject, PeerLink> links;
+    private final NavigableSet<Cidr> reached;
+    private final @Nullable Subject connector;
+
+    private Surroundings(
+            View view,
+            Plan plan,
+            NodeGrant own,
+            ServiceGround ground,
+            Map<Subject, PeerLink> links,
+            NavigableSet<Cidr> reached) {
+        this.view = view;
+        this.plan = plan;
+        this.own = own;
+        this.ground = ground;
+        this.links = Map.copyOf(links);
+        this.reached = reached;
+        this.connector =
+                own.isConnector()
+                        ? null
+                        : plan.peers().values().stream()
+                                .filter(peer -> peer.kind() == PeerPlan.Kind.CONNECTOR)
+                                .map(PeerPlan::peer)
+                                .findFirst()
+                                .orElse(null);
+    }
+
+    /** How packets get to an endpoint. */
+    public enum Way {
+        HERE,
+        TUNNEL,
+        /** To a host's address outside the fabric, in clear. */
+        UNDERLAY,
+        /** The filter lets none pass. */
+        NONE
+    }
+
+    /**
+     * @param to the address that packets are given: of a host at the end of a tunnel, its gateway
+     */
+    record Route(Way way, IpAddress to, PeerLink link) {}
+
+    /**
+     * Null where the node serves no services.
+     *
+     * @param plan that the machine holds
+     * @param former is spared work where the filter is the same
+     */
+    @SuppressWarnings("ReferenceEquality") // a plan shares its filter with the former
+    public static @Nullable Surroundings of(
+            View view, Plan plan, Map<Subject, PeerLink> links, @Nullable Surroundings former) {
+        var grant = view.grant(plan.self());
+        var ground = former != null && former.plan == plan ? former.ground : ServiceGround.of(plan);
+        if (grant == null || ground == null) {
+            return null;
+        }
+        return new Surroundings(
+                view,
+                plan,
+                grant.payload(),
+                ground,
+                links,
+                former != null && former.plan == plan ? former.reached : reached(plan, ground));
+    }
+
+    /** What the filter lets own pods talk to. */
+    private static NavigableSet<Cidr> reached(Plan plan, ServiceGround ground) {
+        var reached = new TreeSet<Cidr>();
+        for (var pods : ground.pods()) {
+            for (var planned :
+                    plan.filter().subMap("pair " + pods + " ", "pair " + pods + "!").values()) {
+                if (planned.resource() instanceof FilterResource.Pair pair) {
+                    reached.add(pair.destination());
+                }
+            }
+        }
+        return reached;
+    }
+
+    public ServiceGround ground() {
+        return ground;
+    }
+
+    View view() {
+        return view;
+    }
+
+    Subject self() {
+        return plan.self();
+    }
+
+    NodeGrant own() {
+        return own;
+    }
+
+    @Nullable NodeGrant grant(@Nullable Subject node) {
+        var grant = node == null ? null : view.grant(node);
+        return grant == null ? null : grant.payload();
+    }
+
+    boolean isOwnPod(IpAddress address) {
+        return holds(ground.pods(), address);
+    }
+
+    Route route(@Nullable Subject node, IpAddress address) {
+        if (isOwnPod(address)) {
+            return new Route(Way.HERE, address, PeerLink.SOUND);
+        }
+        if (isReached(address)) {
+            return new Route(
+                    Way.TUNNEL, address, link(node != null ? node : view.podsIn(address.asCidr())));
+        }
+        if (isOfPods(address)) {
+            return new Route(Way.NONE, address, PeerLink.SOUND);
+        }
+        if (self().equals(node)) {
+            return new Route(Way.HERE, address, PeerLink.SOUND);
+        }
+        var gateway = gateway(node, address);
+        return gateway == null
+                ? new Route(Way.UNDERLAY, address, PeerLink.SOUND)
+                : new Route(Way.TUNNEL, gateway, link(node));
+    }
+
+    /** By which a host is reached through a tunnel; null where it is not. */
+    private @Nullable IpAddress gateway(@Nullable Subject node, IpAddress host) {
+        var grant = grant(node);
+        var settings = view.settings();
+        var gateway =
+                grant == null || settings == null || settings.payload().cloud().attaches(grant)
+                        ? plan.cloud().hosts().others().get(host)
+                        : Cidr.gatewayFor(host, grant.podCidrs()).orElse(null);
+        return gateway != null && isReached(gateway) ? gateway : null;
+    }
+
+    private boolean isReached(IpAddress address) {
+        // Prefixes of nodes lie apart, but that of a whole cloud may hold its connector's.
+        var before = reached.floor(address.asCidr());
+        return (before != null && before.contains(address))
+                || holds(plan.cloud().hosts().far(), address);
+    }
+
+    private boolean isOfPods(IpAddress address) {
+        var settings = view.settings();
+        return settings != null && holds(settings.payload().clusterCidrs(), address);
+    }
+
+    /** What is no peer lies behind the connector. The farther of both ends' words counts. */
+    private PeerLink link(@Nullable Subject node) {
+        var by = node != null && plan.peers().containsKey(node) ? node : connector;
+        var link = by == null ? PeerLink.SOUND : links.getOrDefault(by, PeerLink.SOUND);
+        int said = by == null ? 0 : view.links(by).distances().getOrDefault(self(), 0);
+        return said > link.distance() ? new PeerLink(link.state(), said, link.since()) : link;
+    }
+
+    /**
+     * @param zone of an endpoint whose node this one does not know
+     */
+    boolean shares(Nearness what, @Nullable Subject node, String zone) {
+        var there = grant(node);
+        return switch (what) {
+            case NODE -> self().equals(node);
+            case SITE -> there != null && own.site().equals(there.site());
+            case ZONE ->
+                    !own.zone().isEmpty() && own.zone().equals(there == null ? zone : there.zone());
+            case REGION ->
+                    there != null && !own.region().isEmpty() && own.region().equals(there.region());
+            case ALL -> true;
+        };
+    }
+
+    /** The nodes that lie otherwise than before; null when all may. */
+    @Nullable Set<Subject> movedSince(Surroundings before, Set<Subject> rewritten) {
+        if (!own.equals(before.own)
+                || !ground.equals(before.ground)
+                || !Objects.equals(connector, before.connector)
+                || !Objects.equals(view.settings(), before.view.settings())
+                || (own.isEdge() && !plan.cloud().hosts().equals(before.plan.cloud().hosts()))) {
+            return null;
+        }
+        var moved = new HashSet<Subject>();
+        for (var node : rewritten) {
+            if (!Objects.equals(grant(node), before.grant(node))
+                    || !link(node).equals(before.link(node))) {
+                moved.add(node);
+            }
+        }
+        return addLinked(before, moved)
+                        && before.addLinked(this, moved)
+                        && !moved.contains(connector)
+                ? moved
+                : null;
+    }
+
+    /** Adds whom this reaches otherwise than another does; false when that cannot be told. */
+    private boolean addLinked(Surroundings other, Set<Subject> moved) {
+        links.forEach((peer, link) -> {
+            if (!link.equals(other.links.getOrDefault(peer, PeerLink.SOUND))) {
+                moved.add(peer);
+            }
+        });
+        if (isOfSamePlan(other)) {
+            return true;
+        }
+        plan.peers().keySet().stream()
+                .filter(peer -> !other.plan.peers().containsKey(peer))
+                .forEach(moved::add);
+        for (var prefix : reached) {
+            if (!other.reached.contains(prefix)) {
+                var node = view.podsIn(prefix);
+                node = node == null ? other.view.podsIn(prefix) : node;
+                if (node == null) {
+                    return false;
+                }
+                moved.add(node);
+            }
+        }
+        return true;
+    }
+
+    @SuppressWarnings("ReferenceEquality") // a shortcut
+    private boolean isOfSamePlan(Surroundings other) {
+        return plan == other.plan;
+    }
+
+    private static boolean holds(Collection<Cidr> prefixes, IpAddress address) {
+        for (var prefix : prefixes) {
+            if (prefix.contains(address)) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.model;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** A sorted set compares by its order: what that does not tell apart would never be published. */
+class SetsOfPodsTest {
+    private static final IpAddress ADDRESS = IpAddress.parse("10.244.1.7");
+
+    @Test
+    void aServiceWhosePodIsReadyNoMoreIsAnother() {
+        assertThat(
+                        Stream.of(ServiceSpec.Condition.values())
+                                .map(condition ->
+                                        ServiceSpec.gone("shop", "till")
+                                                .withPods(
+                                                        List.of(
+                                                                new ServiceSpec.Pod(
+                                                                        null,
+                                                                        "till-0",
+                                                                        ADDRESS,
+                                                                        ServiceSpec.Traits.PLAIN.in(
+                                                                                condition)))))
+                                .toList())
+                .satisfies(SetsOfPodsTest::differ);
+    }
+
+    @Test
+    void soIsAnotherClaim() {
+        assertThat(
+                        Stream.of(LocalPods.Claim.values())
+                                .map(claim ->
+                                        new LocalPods(
+                                                new TreeSet<>(
+                                                        List.of(
+                                                                new LocalPods.Entry(
+                                                                        "shop/till",
+                                                                        "till-0",
+                                                                        ADDRESS,
+                                                                        claim,
+                                                                        new Version(1, 1),
+                                                                        0))),
+                                                false))
+                                .toList())
+                .satisfies(SetsOfPodsTest::differ);
+    }
+
+    private static void differ(List<?> all) {
+        all.forEach(one -> assertThat(all.stream().filter(one::equals)).hasSize(1));
+    }
+}

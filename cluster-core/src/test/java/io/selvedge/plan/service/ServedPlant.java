@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan.service;
+
+import static io.selvedge.fabric.gossip.Statements.FABRIC;
+import static io.selvedge.fabric.gossip.Statements.FIRST;
+import static io.selvedge.fabric.gossip.Statements.node;
+
+import io.selvedge.fabric.gossip.Statements;
+import io.selvedge.fabric.service.Services;
+import io.selvedge.fabric.trust.View;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.LocalPods;
+import io.selvedge.model.Payload;
+import io.selvedge.model.Scope;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.ServiceSpec.Pod;
+import io.selvedge.model.Subject;
+import io.selvedge.model.Version;
+import io.selvedge.plan.NodeDefaults;
+import io.selvedge.plan.Planner;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * What node 1 knows. Node 0 is the cloud; 2 shares its site, 16 its zone, 17 its region, and 18
+ * nothing but its Community; 3 is on its site, and a stranger.
+ */
+final class ServedPlant {
+    static final String TILL = "shop/till";
+    static final List<Integer> NODES = List.of(0, 1, 2, 3, 16, 17, 18);
+
+    private static final NodeDefaults DEFAULTS =
+            new NodeDefaults(
+                    "ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 0, true, false);
+
+    final Map<Subject, PeerLink> links = new HashMap<>();
+    Services services = Services.NONE;
+    View view;
+    private long sequence;
+
+    ServedPlant() {
+        var said =
+                new ArrayList<>(
+                        List.of(
+                                Statements.trusted(FIRST),
+                                Statements.said(
+                                        FIRST,
+                                        new Subject("beijing", "settings"),
+                                        FABRIC,
+                                        Statements.settings("beijing"))));
+        NODES.forEach(number -> said.add(Statements.granted(FIRST, number, grant(number))));
+        view = View.of(said, Statements.ROOT);
+        community(1, 2, 16, 17, 18);
+    }
+
+    private static Payload.NodeGrant grant(int number) {
+        var plain = Statements.grant(number);
+        return new Payload.NodeGrant(
+                plain.name(),
+                plain.roles(),
+                plain.site(),
+                number >= 1 && number <= 16 ? "a" : "z" + number,
+                number >= 1 && number <= 17 ? "north" : "south",
+                plain.fabricAddress(),
+                plain.podCidrs(),
+                plain.publicAddresses(),
+                plain.communities(),
+                plain.backbone(),
+                plain.recordKey(),
+                plain.ikeKey());
+    }
+
+    void community(Integer... members) {
+        var scope = new Scope.OfCommunity("line");
+        view =
+                view.update(
+                        Map.of(
+                                scope,
+                                List.of(
+                                        Statements.said(
+                                                FIRST,
+                                                new Subject("beijing", "line"),
+                                                scope,
+                                                Statements.line(members)))));
+    }
+
+    /** Has a node say something of itself. */
+    void says(int number, Payload payload) {
+        var scope = Statements.scope(number);
+        var held = new ArrayList<>(view.held(scope));
+        held.removeIf(statement -> statement.payload().type().equals(payload.type()));
+        held.add(Statements.said(Statements.key(number), node(number), scope, payload));
+        view = view.update(Map.of(scope, held));
+    }
+
+    void claims(int number, LocalPods.Entry... entries) {
+        says(number, new LocalPods(new TreeSet<>(List.of(entries)), false));
+    }
+
+    static LocalPods.Entry entry(String pod, String address, LocalPods.Claim claim) {
+        return new LocalPods.Entry(
+                TILL, pod, IpAddress.parse(address), claim, new Version(1, 1), 0);
+    }
+
+    void link(int number, PeerLink.State state, int distance) {
+        links.put(node(number), new PeerLink(state, distance, 0));
+    }
+
+    /** The pod {@code till-N} on node N. */
+    static Pod pod(int number) {
+        return pod(number, ServiceSpec.Traits.PLAIN);
+    }
+
+    static Pod pod(int number, ServiceSpec.Traits traits) {
+        return new Pod(
+                node(number),
+                "till-" + number,
+                IpAddress.parse("10.244.%d.7".formatted(number)),
+                traits);
+    }
+
+    static ServiceSpec till(Pod... pods) {
+        return service("till", 5, List.of(), false, List.of(pods));
+    }
+
+    static ServiceSpec service(
+            String name,
+            int address,
+            List<ServiceSpec.Nearness> nearness,
+            boolean local,
+            Collection<Pod> pods) {
+        return new ServiceSpec(
+                "shop",
+                name,
+                List.of(IpAddress.parse("10.96.0." + address)),
+                new TreeSet<>(List.of(new ServiceSpec.Port("", "UDP", 53, 5353, 30_000 + address))),
+                0,
+                nearness.isEmpty()
+                        ? ServiceSpec.Distribution.EVEN
+                        : ServiceSpec.Distribution.NEAREST,
+                new TreeSet<>(pods),
+                new ServiceSpec.Options(
+                        new TreeMap<>(Map.of("app", name)), nearness, local, local, false, ""));
+    }
+
+    void has(ServiceSpec service) {
+        services = services.change().put(service.id(), service, new Version(1, ++sequence)).done();
+    }
+
+    Surroundings around() {
+        return Objects.requireNonNull(
+                Surroundings.of(view, Planner.plan(node(1), view, DEFAULTS), links, null));
+    }
+
+    ServicePlanner planner(ServiceSpec service) {
+        has(service);
+        return Objects.requireNonNull(
+                new StandingServices(services, around()).planner(service.id()));
+    }
+}

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.model.IpAddress;
+import io.selvedge.sim.check.Invariants;
+import io.selvedge.sim.check.ServiceChecks;
+import io.selvedge.sim.scenario.Act;
+import io.selvedge.sim.world.Code;
+import io.selvedge.sim.world.Director;
+import io.selvedge.sim.world.Trace;
+import io.selvedge.sim.world.World;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/**
+ * While the cloud is away, and its API takes all their pods for not ready, the edges of a site
+ * follow each other's pods (S3).
+ */
+class ServicesInACutTest {
+    private static final int SERVICE = 1;
+
+    private final World world =
+            new World(
+                    BrokenCodeTest.world(
+                                    new Act.PodStarts(5_000, 2, SERVICE),
+                                    new Act.Isolate(20_000, 0),
+                                    new Act.Crash(30_000, 2, 1, true),
+                                    new Act.PodStarts(
+                                            30_001, 2, SERVICE), // the step at which it crashes
+                                    new Act.Start(31_000, 2),
+                                    new Act.PodEnds(70_000, 2, SERVICE),
+                                    new Act.PodStarts(80_000, 1, SERVICE),
+                                    new Act.Rejoin(120_000, 0))
+                            .until(200_000),
+                    Code.SHIPPED,
+                    new Trace(0));
+
+    @Test
+    void throughARebootAnEndAndAMoveAndWithoutAGapWhenItIsBack() {
+        world.witness(new Invariants(world));
+        new Director(world).begin();
+
+        var before = leadsToThePodOf(1, 2, 20_000);
+        assertThat(leadsToThePodOf(1, 2, 46_000)).isNotEqualTo(before);
+        runUntil(71_000);
+        assertThat(backends(1)).isEmpty();
+        var moved = leadsToThePodOf(2, 1, 81_000);
+        while (world.step(200_000)) {
+            assertThat(backends(2)).as("at %d", world.timeline().now()).isEqualTo(moved);
+        }
+    }
+
+    private List<IpAddress> leadsToThePodOf(int client, int node, long at) {
+        runUntil(at);
+        assertThat(backends(client))
+                .as("at %d", at)
+                .containsExactly(world.workloads().address(node, SERVICE));
+        return backends(client);
+    }
+
+    private List<IpAddress> backends(int node) {
+        return ServiceChecks.backends(world.nodes().get(node), SERVICE);
+    }
+
+    private void runUntil(long millis) {
+        while (world.step(millis)) {
+            // the world goes on
+        }
+    }
+}

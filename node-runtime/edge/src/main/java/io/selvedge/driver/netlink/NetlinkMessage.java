@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.netlink;
+
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A message of netfilter, or an attribute of one, as long as the datagram is that it came in. What
+ * is cut off counts as absent.
+ *
+ * @param type of a message, with its subsystem in the upper byte
+ * @param head of a message nlmsghdr and nfgenmsg; empty of an attribute
+ */
+public record NetlinkMessage(int type, ByteBuffer head, ByteBuffer body) {
+    static final int HEAD = 20;
+    static final int ATTRIBUTE_HEAD = 4;
+
+    private static final int NLMSG_ERROR = 2;
+    private static final int NLMSG_DONE = 3;
+    private static final int NLM_F_DUMP_INTR = 0x10;
+    private static final int TYPE_MASK = 0x3fff;
+    private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
+
+    /** Those of a datagram. */
+    public static List<NetlinkMessage> all(ByteBuffer datagram) {
+        var bytes = datagram.slice().order(ByteOrder.nativeOrder());
+        var all = new ArrayList<NetlinkMessage>();
+        for (int at = 0; bytes.limit() - at >= HEAD; at += aligned(bytes.getInt(at))) {
+            int length = bytes.getInt(at);
+            if (length < HEAD || length > bytes.limit() - at) {
+                break;
+            }
+            all.add(
+                    new NetlinkMessage(
+                            bytes.getChar(at + 4),
+                            part(bytes, at, HEAD),
+                            part(bytes, at + HEAD, length - HEAD)));
+        }
+        return all;
+    }
+
+    /** The port of who has caused it; 0 for the kernel. */
+    public int sender() {
+        return head.getInt(12);
+    }
+
+    public int family() {
+        return head.get(16);
+    }
+
+    boolean isEnd() {
+        return type == NLMSG_ERROR || type == NLMSG_DONE;
+    }
+
+    /** Of an end; 0 when all went well. */
+    int errno() {
+        return -head.getInt(16);
+    }
+
+    boolean isTorn() {
+        return (head.getChar(6) & NLM_F_DUMP_INTR) != 0;
+    }
+
+    /** All attributes within. */
+    public List<NetlinkMessage> attributes() {
+        var all = new ArrayList<NetlinkMessage>();
+        for (int at = 0; body.limit() - at >= ATTRIBUTE_HEAD; at += aligned(body.getChar(at))) {
+            int length = body.getChar(at);
+            if (length < ATTRIBUTE_HEAD || length > body.limit() - at) {
+                break;
+            }
+            all.add(
+                    new NetlinkMessage(
+                            body.getChar(at + 2) & TYPE_MASK,
+                            NOTHING,
+                            part(body, at + ATTRIBUTE_HEAD, length - ATTRIBUTE_HEAD)));
+        }
+        return all;
+    }
+
+    /** The first of a type within; an empty one where there is none. */
+    public NetlinkMessage get(int attribute) {
+        for (var each : attributes()) {
+            if (each.type == attribute) {
+                return each;
+            }
+        }
+        return new NetlinkMessage(attribute, NOTHING, NOTHING);
+    }
+
+    public byte[] bytes() {
+        var bytes = new byte[body.limit()];
+        body.get(0, bytes);
+        return bytes;
+    }
+
+    /** As netfilter writes them, the most significant byte first. */
+    public int number() {
+        int number = 0;
+        for (int at = 0; at < body.limit(); at++) {
+            number = number << Byte.SIZE | Byte.toUnsignedInt(body.get(at));
+        }
+        return number;
+    }
+
+    public String text() {
+        return new String(bytes(), 0, Math.max(0, body.limit() - 1), StandardCharsets.UTF_8);
+    }
+
+    static int aligned(int length) {
+        return (length + 3) & ~3;
+    }
+
+    private static ByteBuffer part(ByteBuffer of, int from, int length) {
+        return of.slice(from, length).order(ByteOrder.nativeOrder());
+    }
+}

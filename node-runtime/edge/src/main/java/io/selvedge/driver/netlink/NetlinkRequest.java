@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.netlink;
+
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.Deque;
+
+/** Messages to netfilter, written one after the other. Owned by one thread. */
+public final class NetlinkRequest {
+    public static final int ACK = 0x4;
+    public static final int DUMP = 0x300;
+
+    /** Make it, and fail if it is there. */
+    public static final int CREATE = 0x600;
+
+    private static final int REQUEST = 0x1;
+    private static final int NESTED = 0x8000;
+
+    private final Deque<Integer> open = new ArrayDeque<>();
+    private ByteBuffer bytes = ByteBuffer.allocate(512).order(ByteOrder.nativeOrder());
+    private int message;
+
+    /**
+     * Begins a message.
+     *
+     * @param type with its subsystem in the upper byte
+     * @param resource of the ends of a batch, its subsystem
+     */
+    public NetlinkRequest message(int type, int flags, int family, int resource) {
+        room(NetlinkMessage.HEAD);
+        message = bytes.position();
+        bytes.putInt(0)
+                .putShort((short) type)
+                .putShort((short) (flags | REQUEST))
+                .putInt(message)
+                .putInt(0);
+        bytes.put((byte) family).put((byte) 0).put((byte) 0).put((byte) resource);
+        return grown();
+    }
+
+    /** Has the message that was begun last acknowledged. */
+    public NetlinkRequest acknowledged() {
+        bytes.putShort(message + 6, (short) (bytes.getShort(message + 6) | ACK));
+        return this;
+    }
+
+    public NetlinkRequest text(int attribute, String value) {
+        return put(attribute, (value + "\0").getBytes(StandardCharsets.UTF_8));
+    }
+
+    public NetlinkRequest put(int attribute, byte[] value) {
+        int length = NetlinkMessage.ATTRIBUTE_HEAD + value.length;
+        room(NetlinkMessage.aligned(length));
+        bytes.putShort((short) length).putShort((short) attribute).put(value);
+        bytes.position(NetlinkMessage.aligned(bytes.position()));
+        return grown();
+    }
+
+    /** An attribute of attributes that were read. */
+    public NetlinkRequest nested(int attribute, byte[] within) {
+        return put(attribute | NESTED, within);
+    }
+
+    /** Begins an attribute that holds those up to its {@link #end}, 64 KiB at most. */
+    public NetlinkRequest begin(int attribute) {
+        open.push(bytes.position());
+        return nested(attribute, new byte[0]);
+    }
+
+    public NetlinkRequest end() {
+        int begun = open.pop();
+        bytes.putShort(begun, (short) (bytes.position() - begun));
+        return this;
+    }
+
+    byte[] array() {
+        return bytes.array();
+    }
+
+    int size() {
+        return bytes.position();
+    }
+
+    private NetlinkRequest grown() {
+        bytes.putInt(message, bytes.position() - message);
+        return this;
+    }
+
+    private void room(int more) {
+        if (bytes.remaining() < more) {
+            bytes =
+                    ByteBuffer.allocate(bytes.capacity() * 3 / 2 + more)
+                            .order(ByteOrder.nativeOrder())
+                            .put(bytes.flip());
+        }
+    }
+}

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.nft.service;
+
+import io.selvedge.driver.Commands;
+import io.selvedge.driver.netlink.Netlink;
+import io.selvedge.driver.netlink.NetlinkRequest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the rules of a kube-proxy, which stay when it is gone. */
+final class KubeProxy {
+    private static final int GETTABLE = SetElements.NFTABLES | 1;
+    private static final int GETCHAIN = SetElements.NFTABLES | 4;
+    private static final List<Integer> FAMILIES = List.of(2, 10);
+    private static final Path LEGACY = Path.of("/proc/thread-self/net/ip_tables_names");
+    private static final String CHAIN = "KUBE-SERVICES";
+
+    private KubeProxy() {}
+
+    /** Null where there are none. */
+    static @Nullable String find(Netlink netlink, Commands commands) throws IOException {
+        var where = where(netlink, commands);
+        return where == null
+                ? null
+                : "a kube-proxy has rules here (%s). Selvedge answers first; that one only where Selvedge knows no endpoint. Take it off this node and run 'kube-proxy --cleanup', or set selvedge.node.services.enabled = off"
+                        .formatted(where);
+    }
+
+    private static @Nullable String where(Netlink netlink, Commands commands) throws IOException {
+        for (int family : FAMILIES) {
+            if (has(
+                    netlink,
+                    new NetlinkRequest()
+                            .message(GETTABLE, NetlinkRequest.ACK, family, 0)
+                            .text(1, "kube-proxy"))) {
+                return "nftables, table kube-proxy";
+            }
+            if (has(
+                    netlink,
+                    new NetlinkRequest()
+                            .message(GETCHAIN, NetlinkRequest.ACK, family, 0)
+                            .text(1, "nat")
+                            .text(3, CHAIN))) {
+                return "iptables, chain " + CHAIN;
+            }
+        }
+        // Asking for a table that is not there would make it.
+        boolean legacy =
+                Files.isReadable(LEGACY)
+                        && Files.readAllLines(LEGACY).contains("nat")
+                        && commands.attempt(
+                                                Map.of(),
+                                                "",
+                                                List.of(
+                                                        "env",
+                                                        "iptables-legacy",
+                                                        "-t",
+                                                        "nat",
+                                                        "-S",
+                                                        CHAIN,
+                                                        "1"))
+                                        .exit()
+                                == 0;
+        return legacy ? "iptables-legacy, chain " + CHAIN : null;
+    }
+
+    private static boolean has(Netlink netlink, NetlinkRequest question) throws IOException {
+        try {
+            netlink.ask(question, _ -> {});
+            return true;
+        } catch (Netlink.Refused refused) {
+            if (refused.isAbsence()) {
+                return false;
+            }
+            throw refused;
+        }
+    }
+}

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.nft.service;
+
+import io.selvedge.model.Bytes;
+import io.selvedge.plan.service.Frontend;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.Arrays;
+import java.util.function.Consumer;
+
+/**
+ * An element of one of the table's sets, in the bytes that the kernel has: each field of a
+ * concatenation fills whole words.
+ *
+ * @param data empty in a set that is no map
+ */
+record ServiceElement(ServiceSet set, boolean v6, Bytes key, Bytes data) {
+    /**
+     * The backends of a frontend that has n are drawn from n times this on; so one rule serves all
+     * that have n.
+     */
+    static final int DRAWS = 10_000;
+
+    /** Gives those of a frontend. */
+    static void of(Frontend frontend, Consumer<ServiceElement> taker) {
+        var entry = frontend.entry();
+        boolean v6 = entry.address().isV6();
+        if (entry.kind() == Frontend.Kind.NODE_PORT_OF_STRANGERS) {
+            taker.accept(
+                    new ServiceElement(
+                            ServiceSet.LOCAL_PORTS, v6, bytes(port(fields(), entry)), Bytes.EMPTY));
+            return; // They share their backends with peers.
+        }
+        if (entry.kind() == Frontend.Kind.NODE_PORT) {
+            taker.accept(
+                    new ServiceElement(
+                            ServiceSet.NODE_PORTS, v6, bytes(port(fields(), entry)), Bytes.EMPTY));
+        }
+        int count = count(frontend);
+        for (int i = 0; i < count; i++) {
+            var backend = frontend.backends().get(i);
+            taker.accept(
+                    new ServiceElement(
+                            ServiceSet.of(entry.protocol()),
+                            v6,
+                            bytes(
+                                    number(
+                                            address(entry).putInt(entry.port() << Short.SIZE),
+                                            count * DRAWS + i)),
+                            bytes(
+                                    fields().put(backend.address().bytes().toArray())
+                                            .putInt(backend.port() << Short.SIZE))));
+        }
+        if (frontend.affinitySeconds() > 0 && entry.kind() != Frontend.Kind.NODE_PORT_OF_PEERS) {
+            taker.accept(
+                    new ServiceElement(
+                            ServiceSet.AFFINITY,
+                            v6,
+                            bytes(number(front(entry), frontend.affinitySeconds())),
+                            Bytes.EMPTY));
+        }
+        for (var pod : frontend.hairpins()) {
+            var address = pod.bytes().toArray();
+            taker.accept(
+                    new ServiceElement(
+                            ServiceSet.HAIRPINS,
+                            v6,
+                            bytes(front(entry).put(address).put(address)),
+                            Bytes.EMPTY));
+        }
+    }
+
+    /** How many of its backends are drawn from. */
+    static int count(Frontend frontend) {
+        return Math.min(frontend.backends().size(), DRAWS);
+    }
+
+    /** What no other of its set may have. */
+    ServiceElement keyAlone() {
+        return new ServiceElement(set, v6, key, Bytes.EMPTY);
+    }
+
+    private static ByteBuffer front(Frontend.Entry entry) {
+        return port(address(entry), entry);
+    }
+
+    /** A NodePort is at no address, or at the highest. */
+    private static ByteBuffer address(Frontend.Entry entry) {
+        var address = entry.address().bytes().toArray();
+        switch (entry.kind()) {
+            case CLUSTER_IP, HOST_PORT -> {}
+            case NODE_PORT -> Arrays.fill(address, (byte) 0);
+            case NODE_PORT_OF_PEERS, NODE_PORT_OF_STRANGERS -> Arrays.fill(address, (byte) -1);
+        }
+        return fields().put(address);
+    }
+
+    private static ByteBuffer port(ByteBuffer fields, Frontend.Entry entry) {
+        return fields.putInt(entry.protocol().number() << 24).putInt(entry.port() << Short.SIZE);
+    }
+
+    private static ByteBuffer number(ByteBuffer fields, int number) {
+        return fields.order(ByteOrder.nativeOrder()).putInt(number);
+    }
+
+    private static ByteBuffer fields() {
+        return ByteBuffer.allocate(64);
+    }
+
+    private static Bytes bytes(ByteBuffer fields) {
+        var written = new byte[fields.position()];
+        fields.get(0, written);
+        return Bytes.of(written);
+    }
+}

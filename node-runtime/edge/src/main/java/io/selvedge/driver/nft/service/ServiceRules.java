@@ -1,0 +1,300 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.nft.service;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.plan.service.ServiceGround;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SequencedMap;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * The chains of the table, as text for nft(8). No chain is a service's, no map gives a verdict, and
+ * no mark is written: the kernel checks nothing anew when elements change, and nobody's marks are
+ * disturbed.
+ *
+ * @param counts of backends that frontends may have; each has a rule, which misses all others
+ * @param affinities the seconds that frontends may have
+ */
+record ServiceRules(
+        ServiceGround ground, SortedSet<Integer> counts, SortedSet<Integer> affinities) {
+    private static final String TRANSPORTS = "meta l4proto { tcp, udp, sctp }";
+    private static final String PORT = "meta l4proto . th dport";
+    private static final String ORIGINAL_PORT = "meta l4proto . ct original proto-dst";
+
+    /** So few are always there: most changes then touch no rule. */
+    private static final int USUAL = 6;
+
+    ServiceRules {
+        counts = positive(Stream.concat(counts.stream(), IntStream.rangeClosed(1, USUAL).boxed()));
+        affinities = positive(affinities.stream());
+    }
+
+    boolean serve(ServiceRules other) {
+        return ground.equals(other.ground)
+                && counts.containsAll(other.counts)
+                && affinities.containsAll(other.affinities);
+    }
+
+    /** Makes the sets where they are missing, and leaves their elements. */
+    static String sets() {
+        var text = new StringBuilder("table " + NftServiceTable.TABLE + " {\n");
+        for (var set : ServiceSet.values()) {
+            text.append(set.declaration(false))
+                    .append('\n')
+                    .append(set.declaration(true))
+                    .append('\n');
+        }
+        return text + "}\n";
+    }
+
+    /** The same, and puts these rules in the place of those that there are. */
+    String script() {
+        var text =
+                new StringBuilder(
+                        sets()
+                                + "flush table "
+                                + NftServiceTable.TABLE
+                                + "\ntable "
+                                + NftServiceTable.TABLE
+                                + " {\n");
+        chains().forEach((name, lines) ->
+                text.append("chain %s {\n%s\n}\n".formatted(name, String.join("\n", lines))));
+        return text + "}\n";
+    }
+
+    SequencedMap<String, List<String>> chains() {
+        var chains = new LinkedHashMap<String, List<String>>();
+        arriving(chains);
+        leaving(chains);
+        refusing(chains);
+        return chains;
+    }
+
+    /**
+     * Each map is asked twice: a packet may pass the rule of the new count just before a change,
+     * and that of the old just after.
+     */
+    private void arriving(Map<String, List<String>> chains) {
+        draws(chains, "draw", "IP daddr");
+        draws(chains, "draw_any", "IP daddr & NONE");
+        draws(chains, "draw_own", "IP daddr | HIGHEST");
+        var client = "SHORT(IP saddr) . SHORT(IP daddr) . " + PORT;
+        chains.put(
+                "again",
+                sticky(
+                        "IP daddr",
+                        PORT,
+                        _ ->
+                                "dnat IP to %s map @clientsN : %1$s map @client_portsN"
+                                        .formatted(client)));
+        chains.put("cluster_ip", List.of("jump again", "jump draw", "goto draw"));
+        chains.put("own_port", List.of("jump draw_own", "goto draw_own"));
+        chains.put(
+                "node_port",
+                lines(
+                        List.of("jump again", "iifname " + tunnels() + " goto own_port"),
+                        each(
+                                "iifname != "
+                                        + bridge()
+                                        + " fib saddr type != local FAMILY "
+                                        + PORT
+                                        + " @local_portsN goto own_port"),
+                        List.of("jump draw_any", "goto draw_any")));
+        chains.put(
+                "services",
+                lines(
+                        each("IP daddr RANGES goto cluster_ip"),
+                        List.of(
+                                "ip daddr 127.0.0.0/8 return",
+                                "ip6 daddr ::1 return",
+                                "fib daddr type != local return",
+                                "iifname " + tunnels() + " jump draw"),
+                        each("FAMILY " + PORT + " @node_portsN goto node_port")));
+        // Before a kube-proxy's.
+        chains.put("prerouting", List.of(hook("nat", "prerouting", -110), "jump services"));
+        chains.put("output", List.of(hook("nat", "output", -110), "jump services"));
+    }
+
+    private void draws(Map<String, List<String>> chains, String name, String address) {
+        var rules = new ArrayList<String>();
+        for (var protocol : List.of("tcp", "udp", "sctp")) {
+            for (int count : counts) {
+                rules.addAll(
+                        each(
+                                "meta l4proto %s dnat IP to %s . %1$s dport . numgen random mod %d offset %d map @to_%1$sN"
+                                        .formatted(
+                                                protocol,
+                                                address,
+                                                count,
+                                                count * ServiceElement.DRAWS)));
+            }
+        }
+        chains.put(name, rules);
+    }
+
+    /** Answers have to come back this way, and a tunnel takes only addresses of pods. */
+    private void leaving(Map<String, List<String>> chains) {
+        var client = "SHORT(IP saddr) . SHORT(ct original IP daddr) . " + ORIGINAL_PORT;
+        chains.put(
+                "remember",
+                sticky(
+                        "ct original IP daddr",
+                        ORIGINAL_PORT,
+                        seconds ->
+                                "update @client_frontsN { %1$s : ct original IP daddr } update @client_portsN { %1$s : th dport } update @clientsN { %1$s : IP daddr } return"
+                                        .formatted(client + " timeout " + seconds + "s")));
+        chains.put(
+                "source",
+                lines(
+                        List.of("jump remember"),
+                        each("IP saddr != PODS oifname " + tunnels() + " snat IP to GATEWAY"),
+                        each(
+                                "IP saddr != PODS oifname "
+                                        + bridge()
+                                        + " fib saddr type local snat IP to GATEWAY"),
+                        List.of(
+                                "oifname != "
+                                        + names(
+                                                Stream.concat(
+                                                        ground.tunnels().stream(),
+                                                        Stream.of("lo", ground.bridge())))
+                                        + " masquerade",
+                                // Only where the bridge hides packets from netfilter, as it would
+                                // the answers.
+                                "iifname %s oifname %1$s masquerade".formatted(bridge())),
+                        each(
+                                TRANSPORTS
+                                        + " ct original IP daddr . "
+                                        + ORIGINAL_PORT
+                                        + " . IP saddr . IP daddr @hairpinsN masquerade")));
+        var ofNodePort =
+                "ct status dnat FAMILY " + TRANSPORTS + " " + ORIGINAL_PORT + " @node_portsN ";
+        chains.put(
+                "postrouting",
+                lines(
+                        List.of(hook("nat", "postrouting", 90)),
+                        each("ct status dnat ct original IP daddr RANGES goto source"),
+                        each(ofNodePort + "jump source"),
+                        each(ofNodePort + "IP saddr PODS IP daddr PODS masquerade")));
+        chains.put("input", List.of(hook("nat", "input", 90), "ct status dnat jump remember"));
+    }
+
+    /** For frontends with an affinity, by its seconds. */
+    private List<String> sticky(String address, String port, IntFunction<String> statement) {
+        var rules = new ArrayList<String>();
+        for (int seconds : affinities) {
+            for (var mask : List.of("", " & NONE")) {
+                rules.addAll(
+                        each(
+                                "%s %s . %s . numgen inc mod 1 offset %d @affinityN %s"
+                                        .formatted(
+                                                TRANSPORTS,
+                                                address + mask,
+                                                port,
+                                                seconds,
+                                                statement.apply(seconds))));
+            }
+        }
+        return rules;
+    }
+
+    /**
+     * Before the filter, which would drop in silence. SCTP heeds no other ICMP (RFC 9260, appendix
+     * C).
+     */
+    private void refusing(Map<String, List<String>> chains) {
+        chains.put(
+                "refuse",
+                List.of(
+                        "meta l4proto tcp reject with tcp reset",
+                        "meta l4proto sctp reject with icmp prot-unreachable",
+                        "reject with icmpx port-unreachable"));
+        for (var hook : List.of("forward", "output")) {
+            chains.put(
+                    "refuse_" + hook,
+                    lines(List.of(hook("filter", hook, -10)), each("IP daddr RANGES goto refuse")));
+        }
+        chains.put(
+                "refuse_input",
+                lines(
+                        List.of(
+                                hook("filter", "input", -10),
+                                "ct state != new return",
+                                "ct status dnat return",
+                                "ip daddr 127.0.0.0/8 return",
+                                "ip6 daddr ::1 return"),
+                        each("FAMILY " + PORT + " @node_portsN goto refuse")));
+    }
+
+    /** For each family that pods have; none of ranges where the family has none. */
+    private List<String> each(String line) {
+        var lines = new ArrayList<String>();
+        for (var gateway : ground.gateways()) {
+            boolean v6 = gateway.isV6();
+            var ranges = ground.ranges().stream().filter(cidr -> cidr.isV6() == v6).toList();
+            if (!ranges.isEmpty()) {
+                lines.add(
+                        line.replaceAll("(@[a-z_]+)N", v6 ? "$16" : "$14")
+                                .replaceAll(
+                                        "SHORT\\((.*?)\\)",
+                                        v6 ? "jhash $1 mod 4294967295 seed 1" : "$1")
+                                .replace("IP", v6 ? "ip6" : "ip")
+                                .replace("FAMILY", v6 ? "meta nfproto ipv6" : "meta nfproto ipv4")
+                                .replace("NONE", v6 ? "::" : "0.0.0.0")
+                                .replace(
+                                        "HIGHEST",
+                                        v6 ? "ffff:".repeat(7) + "ffff" : "255.255.255.255")
+                                .replace("GATEWAY", gateway.toString())
+                                .replace("RANGES", all(ranges.stream()))
+                                .replace(
+                                        "PODS",
+                                        all(
+                                                Cidr.merged(ground.pods()).stream()
+                                                        .filter(cidr -> cidr.isV6() == v6))));
+            }
+        }
+        return lines;
+    }
+
+    private String bridge() {
+        return '"' + ground.bridge() + '"';
+    }
+
+    private String tunnels() {
+        return names(ground.tunnels().stream());
+    }
+
+    private static String names(Stream<String> devices) {
+        return all(devices.map(name -> '"' + name + '"'));
+    }
+
+    private static String all(Stream<?> elements) {
+        return elements.map(String::valueOf).collect(Collectors.joining(", ", "{ ", " }"));
+    }
+
+    private static String hook(String type, String hook, int priority) {
+        return "type %s hook %s priority %d; policy accept;".formatted(type, hook, priority);
+    }
+
+    @SafeVarargs
+    private static List<String> lines(List<String>... parts) {
+        var lines = new ArrayList<String>();
+        for (var part : parts) {
+            lines.addAll(part);
+        }
+        return lines;
+    }
+
+    private static SortedSet<Integer> positive(Stream<Integer> numbers) {
+        return numbers.filter(number -> number > 0).collect(Collectors.toCollection(TreeSet::new));
+    }
+}

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.pods;
+
+import com.fasterxml.jackson.jr.ob.JSON;
+import io.selvedge.file.BoundedFile;
+import io.selvedge.plan.NodeDefaults;
+import io.selvedge.plan.service.RunningPod;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What runtimes keep of each CNI ADD, as libcni has it. Files outlive a boot; a pod runs while the
+ * host's end of its cable is there.
+ */
+record CniResults(Path folder) {
+    private static final Path DEVICES = Path.of("/proc/thread-self/net/dev");
+    private static final int LENGTH_MAX = 256 * 1024;
+
+    Sandboxes read() throws IOException {
+        var known = new HashSet<String>();
+        var running = new ArrayList<RunningPod>();
+        try (var files = Files.newDirectoryStream(folder, NodeDefaults.NETWORK + "-*")) {
+            var results = new ArrayList<Map<String, Object>>();
+            for (var file : files) {
+                results.add(read(file));
+            }
+            // After the files: a cable is there before its result.
+            var devices =
+                    Files.readAllLines(DEVICES).stream()
+                            .map(line -> line.replaceFirst(":.*", "").strip())
+                            .collect(Collectors.toSet());
+            for (var cached : results) {
+                known.add(String.valueOf(cached.get("containerId")));
+                if (cached.get("result") instanceof Map<?, ?> result && isThere(result, devices)) {
+                    pod(cached, result).ifPresent(running::add);
+                }
+            }
+        }
+        return new Sandboxes(known, running);
+    }
+
+    /** Nothing of one that is gone, or half written. */
+    private static Map<String, Object> read(Path file) {
+        try {
+            return Objects.requireNonNullElse(
+                    JSON.std.mapFrom(BoundedFile.text(file, LENGTH_MAX)), Map.of());
+        } catch (IOException inFlux) {
+            return Map.of();
+        }
+    }
+
+    private static boolean isThere(Map<?, ?> result, Set<String> devices) {
+        return objects(result.get("interfaces"))
+                .filter(each -> each.get("sandbox") == null)
+                .allMatch(each -> devices.contains(String.valueOf(each.get("name"))));
+    }
+
+    private static Optional<RunningPod> pod(Map<String, Object> cached, Map<?, ?> result) {
+        var arguments = new HashMap<String, String>();
+        if (cached.get("cniArgs") instanceof List<?> pairs) {
+            for (var each : pairs) {
+                if (each instanceof List<?> pair && pair.size() == 2) {
+                    arguments.put(String.valueOf(pair.getFirst()), String.valueOf(pair.getLast()));
+                }
+            }
+        }
+        var addresses =
+                objects(result.get("ips"))
+                        .flatMap(ip -> Sandboxes.address(String.valueOf(ip.get("address"))))
+                        .toList();
+        return Optional.ofNullable(arguments.get("K8S_POD_NAME"))
+                .map(name ->
+                        new RunningPod(
+                                arguments.getOrDefault("K8S_POD_NAMESPACE", ""),
+                                name,
+                                addresses,
+                                Map.of(),
+                                RunningPod.Readiness.UNKNOWN));
+    }
+
+    private static Stream<Map<?, ?>> objects(@Nullable Object list) {
+        return list instanceof List<?> all
+                ? all.stream().filter(Map.class::isInstance).map(each -> (Map<?, ?>) each)
+                : Stream.of();
+    }
+}

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.pods;
+
+import com.google.protobuf.CodedOutputStream;
+import io.selvedge.model.IpAddress;
+import io.selvedge.plan.service.RunningPod;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * A container runtime, asked as a kubelet asks it (CRI, {@code runtime.v1}). Owned by one thread.
+ */
+final class CriRuntime {
+    private static final String SERVICE = "/runtime.v1.RuntimeService/";
+
+    /** A filter for those whose state is running. */
+    private static final byte[] RUNNING = {0x0a, 4, 0x12, 2, 0x08, 1};
+
+    private final Grpc grpc;
+
+    /** A sandbox keeps its addresses. */
+    private final Map<String, List<IpAddress>> addresses = new HashMap<>();
+
+    CriRuntime(Path socket) {
+        this.grpc = new Grpc(socket);
+    }
+
+    Path socket() {
+        return grpc.socket();
+    }
+
+    Sandboxes read() throws IOException {
+        var sandboxes = grpc.call(SERVICE + "ListPodSandbox", new byte[0]).messages(1);
+        var working =
+                grpc.call(SERVICE + "ListContainers", RUNNING).messages(1).stream()
+                        .map(container -> container.text(2))
+                        .collect(Collectors.toSet());
+        var known = new HashSet<String>();
+        var running = new ArrayList<RunningPod>();
+        for (var sandbox : sandboxes) {
+            var id = sandbox.text(1);
+            known.add(id);
+            if (sandbox.number(3) == 0) { // SANDBOX_READY
+                var metadata = sandbox.message(2);
+                running.add(
+                        new RunningPod(
+                                metadata.text(3),
+                                metadata.text(1),
+                                addresses(id),
+                                sandbox.texts(5),
+                                working.contains(id)
+                                        ? RunningPod.Readiness.UNKNOWN
+                                        : RunningPod.Readiness.UNREADY));
+            }
+        }
+        addresses.keySet().retainAll(known);
+        return new Sandboxes(known, running);
+    }
+
+    private List<IpAddress> addresses(String id) throws IOException {
+        var known = addresses.get(id);
+        if (known == null) {
+            var request = new ByteArrayOutputStream();
+            var out = CodedOutputStream.newInstance(request);
+            out.writeString(1, id);
+            out.flush();
+            var network =
+                    grpc.call(SERVICE + "PodSandboxStatus", request.toByteArray())
+                            .message(1)
+                            .message(5);
+            known =
+                    Stream.concat(Stream.of(network), network.messages(2).stream())
+                            .flatMap(ip -> Sandboxes.address(ip.text(1)))
+                            .toList();
+            addresses.put(id, known);
+        }
+        return known;
+    }
+}

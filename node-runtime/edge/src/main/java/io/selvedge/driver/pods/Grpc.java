@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.pods;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * One call of gRPC over a Unix socket, on a connection of its own (RFC 9113). A library for this
+ * would weigh more than all of an edge's services. It reads no headers: a call that fails has no
+ * message.
+ */
+record Grpc(Path socket) {
+    private static final byte[] PREFACE =
+            "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
+    private static final int DATA = 0;
+    private static final int HEADERS = 1;
+    private static final int RST_STREAM = 3;
+    private static final int SETTINGS = 4;
+    private static final int GOAWAY = 7;
+    private static final int WINDOW_UPDATE = 8;
+    private static final int END_STREAM = 1;
+    private static final int END_HEADERS = 4;
+    private static final int FRAME_HEAD = 9;
+    private static final int FRAME_MAX = 16_384;
+    private static final int MESSAGE_HEAD = 5;
+    private static final int ANSWER_MAX = 16 << 20;
+    private static final Duration PATIENCE = Duration.ofSeconds(3);
+
+    /**
+     * @param method as {@code /package.Service/Method}
+     */
+    ProtoFields call(String method, byte[] request) throws IOException {
+        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        try (var channel = SocketChannel.open(StandardProtocolFamily.UNIX);
+                var selector = Selector.open()) {
+            channel.configureBlocking(false);
+            if (!channel.connect(UnixDomainSocketAddress.of(socket))
+                    || channel.write(question(method, request)) == 0) {
+                throw new IOException(socket + " takes no call");
+            }
+            channel.register(selector, SelectionKey.OP_READ);
+            var answer = new ByteArrayOutputStream();
+            for (boolean ended = false; !ended; ) {
+                var head = read(channel, selector, FRAME_HEAD, deadline);
+                int length = head.getInt(0) >>> Byte.SIZE;
+                int type = head.get(3);
+                if (length > FRAME_MAX
+                        || answer.size() > ANSWER_MAX
+                        || type == RST_STREAM
+                        || type == GOAWAY) {
+                    throw new IOException(socket + " breaks off " + method);
+                }
+                var body = read(channel, selector, length, deadline);
+                if (type == DATA) {
+                    var data = new byte[length];
+                    body.get(0, data);
+                    answer.writeBytes(data);
+                }
+                ended = (type == DATA || type == HEADERS) && (head.get(4) & END_STREAM) != 0;
+            }
+            return message(answer.toByteArray(), method);
+        }
+    }
+
+    private ProtoFields message(byte[] answer, String method) throws IOException {
+        if (answer.length < MESSAGE_HEAD
+                || answer[0] != 0
+                || ByteBuffer.wrap(answer).getInt(1) != answer.length - MESSAGE_HEAD) {
+            throw new IOException(socket + " refuses " + method);
+        }
+        return ProtoFields.of(Arrays.copyOfRange(answer, MESSAGE_HEAD, answer.length));
+    }
+
+    private static ByteBuffer question(String method, byte[] request) {
+        var headers = ByteBuffer.allocate(512);
+        for (var header :
+                List.of(
+                        ":method POST",
+                        ":scheme http",
+                        ":path " + method,
+                        ":authority localhost",
+                        "content-type application/grpc",
+                        "te trailers")) {
+            headers.put((byte) 0); // literal, and not indexed (RFC 7541, 6.2.2)
+            for (var word : header.split(" ", 2)) {
+                headers.put((byte) word.length()).put(word.getBytes(StandardCharsets.US_ASCII));
+            }
+        }
+        var all = ByteBuffer.allocate(1_024 + request.length).put(PREFACE);
+        // Windows that hold the whole answer.
+        frame(all, 6, SETTINGS, 0, 0).putShort((short) 4).putInt(2 * ANSWER_MAX);
+        frame(all, 4, WINDOW_UPDATE, 0, 0).putInt(2 * ANSWER_MAX);
+        frame(all, headers.position(), HEADERS, END_HEADERS, 1).put(headers.flip());
+        frame(all, MESSAGE_HEAD + request.length, DATA, END_STREAM, 1)
+                .put((byte) 0)
+                .putInt(request.length)
+                .put(request);
+        return all.flip();
+    }
+
+    private static ByteBuffer frame(ByteBuffer to, int length, int type, int flags, int stream) {
+        return to.putInt(length << Byte.SIZE | type).put((byte) flags).putInt(stream);
+    }
+
+    private ByteBuffer read(SocketChannel channel, Selector selector, int length, long deadline)
+            throws IOException {
+        var bytes = ByteBuffer.allocate(length);
+        while (bytes.hasRemaining()) {
+            long left = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
+            int read = channel.read(bytes);
+            if (read < 0 || left <= 0) {
+                throw new IOException(socket + " does not answer");
+            }
+            if (read == 0) {
+                selector.select(_ -> {}, left);
+            }
+        }
+        return bytes;
+    }
+}

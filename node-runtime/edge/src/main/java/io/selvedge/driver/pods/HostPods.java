@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.pods;
+
+import io.selvedge.driver.PodSource;
+import io.selvedge.file.BoundedFile;
+import io.selvedge.plan.service.RunningPod;
+import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The pods of this machine, from the best source that it has. A source is believed only if it knows
+ * a sandbox that our network has given an address, or none has one: a runtime that runs nobody's
+ * pods, as Docker's containerd, would have them all gone.
+ */
+public final class HostPods implements PodSource {
+    private static final Logger LOG = LoggerFactory.getLogger(HostPods.class);
+    private static final int LEASE_MAX = 1_024;
+
+    private final Path leases;
+    private final List<CriRuntime> runtimes;
+    private final List<Path> kubelets;
+    private final CniResults results;
+
+    /**
+     * @param leases where host-local keeps the addresses of our network
+     * @param runtimes the sockets at which one may listen; the same of kubelets
+     */
+    public HostPods(Path leases, List<Path> runtimes, List<Path> kubelets, Path results) {
+        this.leases = leases;
+        this.runtimes = runtimes.stream().map(CriRuntime::new).toList();
+        this.kubelets = List.copyOf(kubelets);
+        this.results = new CniResults(results);
+    }
+
+    @Override
+    public @Nullable Reading read() {
+        var holders = attempt(this::holders);
+        if (holders == null) {
+            return null;
+        }
+        for (var runtime : runtimes) {
+            var said = Files.exists(runtime.socket()) ? attempt(runtime::read) : null;
+            if (said != null && knows(said, holders)) {
+                return improved("the runtime", said);
+            }
+        }
+        var said = attempt(results::read);
+        return said != null && knows(said, holders) ? improved("CNI's results", said) : null;
+    }
+
+    private static boolean knows(Sandboxes said, Set<String> holders) {
+        return holders.isEmpty() || !Collections.disjoint(said.known(), holders);
+    }
+
+    private Reading improved(String source, Sandboxes said) {
+        var running = said.running().stream().sorted(Comparator.comparing(RunningPod::id)).toList();
+        for (var socket : kubelets) {
+            var improved =
+                    Files.exists(socket)
+                            ? attempt(() -> new KubeletPods(socket).improve(running))
+                            : null;
+            if (improved != null) {
+                return new Reading(source + " and the kubelet", improved);
+            }
+        }
+        return new Reading(source, running);
+    }
+
+    /** The ids of the sandboxes that have an address. */
+    private Set<String> holders() throws IOException {
+        var holders = new HashSet<String>();
+        try (var files = Files.newDirectoryStream(leases, "[0-9a-f]*")) {
+            for (var file : files) {
+                var lease = attempt(() -> BoundedFile.beginning(file, LEASE_MAX));
+                if (lease != null) {
+                    lease.lines().findFirst().ifPresent(holders::add);
+                }
+            }
+        }
+        return holders;
+    }
+
+    private interface Asking<T> {
+        T ask() throws IOException;
+    }
+
+    private static <T> @Nullable T attempt(Asking<T> asking) {
+        try {
+            return asking.ask();
+        } catch (IOException | DirectoryIteratorException silent) {
+            LOG.debug("a source of pods does not tell", silent);
+            return null;
+        }
+    }
+}

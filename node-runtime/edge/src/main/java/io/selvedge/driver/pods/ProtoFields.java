@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.pods;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.WireFormat;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * A message of protobuf, read by the numbers of its fields: of a pod's hundreds, a handful count
+ * here.
+ */
+final class ProtoFields {
+    private final Map<Integer, List<byte[]>> parts = new HashMap<>();
+    private final Map<Integer, Long> numbers = new HashMap<>();
+
+    private ProtoFields() {}
+
+    static ProtoFields of(byte[] message) throws IOException {
+        var fields = new ProtoFields();
+        var in = CodedInputStream.newInstance(message);
+        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+            int field = WireFormat.getTagFieldNumber(tag);
+            switch (WireFormat.getTagWireType(tag)) {
+                case WireFormat.WIRETYPE_VARINT -> fields.numbers.put(field, in.readInt64());
+                case WireFormat.WIRETYPE_LENGTH_DELIMITED ->
+                        fields.parts
+                                .computeIfAbsent(field, _ -> new ArrayList<>())
+                                .add(in.readByteArray());
+                default -> in.skipField(tag);
+            }
+        }
+        return fields;
+    }
+
+    List<ProtoFields> messages(int field) throws IOException {
+        var messages = new ArrayList<ProtoFields>();
+        for (var part : parts.getOrDefault(field, List.of())) {
+            messages.add(of(part));
+        }
+        return messages;
+    }
+
+    /** An empty one where there is none. */
+    ProtoFields message(int field) throws IOException {
+        return has(field) ? messages(field).getLast() : new ProtoFields();
+    }
+
+    boolean has(int field) {
+        return parts.containsKey(field);
+    }
+
+    String text(int field) {
+        return new String(
+                parts.getOrDefault(field, List.of(new byte[0])).getLast(), StandardCharsets.UTF_8);
+    }
+
+    long number(int field) {
+        return numbers.getOrDefault(field, 0L);
+    }
+
+    Map<String, String> texts(int field) throws IOException {
+        var texts = new HashMap<String, String>();
+        messages(field).forEach(entry -> texts.put(entry.text(1), entry.text(2)));
+        return texts;
+    }
+}

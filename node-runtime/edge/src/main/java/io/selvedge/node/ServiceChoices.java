@@ -1,0 +1,271 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node;
+
+import io.selvedge.fabric.service.Services;
+import io.selvedge.fabric.trust.View;
+import io.selvedge.model.Links;
+import io.selvedge.model.Misspelled;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.Subject;
+import io.selvedge.node.services.ServiceKeeper;
+import io.selvedge.node.status.StatusBoard;
+import io.selvedge.plan.service.Choice;
+import io.selvedge.plan.service.Choice.Judged;
+import io.selvedge.plan.service.Frontend;
+import io.selvedge.plan.service.PeerLink;
+import io.selvedge.plan.service.ServicePlanner;
+import io.selvedge.plan.service.StandingServices;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** A node's account of where its connections to a service go, by {@code service.schema.json}. */
+final class ServiceChoices {
+    /** An answer has to fit; the chosen ones come first. */
+    private static final int ENDPOINTS_MAX = 100;
+
+    private final View view;
+    private int room = ENDPOINTS_MAX;
+
+    private ServiceChoices(View view) {
+        this.view = view;
+    }
+
+    /**
+     * The {@code namespace/name} that somebody means; a {@link Inquiry.Problem} says who else may
+     * be.
+     */
+    static String meant(Services services, String text) {
+        var named =
+                services.names()
+                        .filter(id -> id.equals(text) || id.endsWith("/" + text))
+                        .sorted()
+                        .toList();
+        if (named.size() == 1) {
+            return named.getFirst();
+        }
+        if (!named.isEmpty()) {
+            throw new Inquiry.Problem(
+                    400,
+                    "several namespaces have a service %s: name one, as %s"
+                            .formatted(text, named.getFirst()));
+        }
+        var near =
+                Misspelled.near(
+                        text,
+                        services.names()
+                                .map(id ->
+                                        text.contains("/") ? id : id.substring(id.indexOf('/') + 1))
+                                .distinct()
+                                .toList());
+        throw new Inquiry.Problem(
+                404,
+                "this node knows no service '%s'%s"
+                        .formatted(
+                                text,
+                                near.isEmpty()
+                                        ? ": see 'selvedge status'"
+                                        : "; " + Misspelled.question(near)));
+    }
+
+    /**
+     * The node of a pod that belongs to some service, by its name or {@code namespace/name}; null
+     * for none.
+     */
+    static @Nullable Subject nodeOf(Services services, String pod) {
+        return services.names()
+                .map(services::get)
+                .filter(Objects::nonNull)
+                .map(Services.Believed::spec)
+                .flatMap(spec ->
+                        spec.pods().stream()
+                                .filter(each ->
+                                        pod.equals(each.name())
+                                                || pod.equals(
+                                                        spec.namespace() + "/" + each.name())))
+                .map(ServiceSpec.Pod::node)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .orElse(null);
+    }
+
+    static Map<String, @Nullable Object> own(StatusBoard board, View view, String service) {
+        var serving = board.serving();
+        var believed = serving.services().get(service);
+        var around = serving.around();
+        var planner =
+                around == null
+                        ? null
+                        : new StandingServices(serving.services(), around).planner(service);
+        var notes = new ArrayList<String>();
+        for (var said : List.of(board.faults(), board.notes())) {
+            notes.addAll(Stream.ofNullable(said.standing().get(ServiceKeeper.PART)).toList());
+        }
+        var ports = new ArrayList<Map<String, Object>>();
+        if (believed == null) {
+            notes.add("it has yet to hear of this service");
+        } else if (planner == null) {
+            notes.add(
+                    "it has no rules for services: its pods are another CNI's, and a kube-proxy serves them");
+        } else {
+            var account = new ServiceChoices(view);
+            planner.choices().stream()
+                    .filter(each -> each.entry().kind() != Frontend.Kind.NODE_PORT_OF_PEERS)
+                    .forEach(each -> ports.add(account.port(each)));
+            if (ports.isEmpty()) {
+                notes.add(
+                        believed.spec().clusterIps().isEmpty()
+                                ? "it is headless: it has names, and no address to translate"
+                                : "its addresses are of a family that this node's pods lack");
+            }
+        }
+        var fields = new LinkedHashMap<String, @Nullable Object>();
+        fields.put("version", believed == null ? "" : believed.version().toString());
+        fields.put("podSource", serving.podSource());
+        fields.put("notes", notes);
+        fields.put("ports", ports);
+        return fields;
+    }
+
+    /** The same fields of what another node says. */
+    static Map<String, @Nullable Object> of(Told told) {
+        var fields =
+                new LinkedHashMap<String, @Nullable Object>(texts(told, "version", "podSource"));
+        fields.put("notes", told.texts("notes"));
+        fields.put(
+                "ports",
+                told.objects("ports").stream()
+                        .map(port -> {
+                            var said = texts(port, "at", "rule");
+                            said.put("more", port.number("more"));
+                            said.put(
+                                    "endpoints",
+                                    port.objects("endpoints").stream()
+                                            .map(each ->
+                                                    texts(
+                                                            each, "pod", "node", "address",
+                                                            "verdict", "why", "since"))
+                                            .toList());
+                            return said;
+                        })
+                        .toList());
+        return fields;
+    }
+
+    private static Map<String, Object> texts(Told told, String... names) {
+        var texts = new LinkedHashMap<String, Object>();
+        Stream.of(names).forEach(name -> texts.put(name, told.text(name)));
+        return texts;
+    }
+
+    private Map<String, Object> port(ServicePlanner.Chosen chosen) {
+        var entry = chosen.entry();
+        var judged = chosen.choice().judged();
+        var shown = judged.subList(0, Math.min(judged.size(), Math.max(1, room)));
+        room -= shown.size();
+        var fields = new LinkedHashMap<String, Object>();
+        fields.put(
+                "at",
+                switch (entry.kind()) {
+                    case CLUSTER_IP, HOST_PORT ->
+                            "%s/%s"
+                                    .formatted(
+                                            new Frontend.Backend(entry.address(), entry.port()),
+                                            entry.protocol());
+                    case NODE_PORT, NODE_PORT_OF_PEERS, NODE_PORT_OF_STRANGERS ->
+                            "NodePort %d/%s%s%s"
+                                    .formatted(
+                                            entry.port(),
+                                            entry.protocol(),
+                                            entry.address().isV6() ? " of IPv6" : "",
+                                            entry.kind() == Frontend.Kind.NODE_PORT
+                                                    ? ""
+                                                    : " from outside");
+                });
+        fields.put(
+                "rule",
+                judged.isEmpty() || judged.getFirst().verdict() != Choice.Verdict.CHOSEN
+                        ? "refused"
+                        : word(chosen.choice().rule()));
+        fields.put("more", judged.size() - shown.size());
+        fields.put("endpoints", shown.stream().map(each -> endpoint(each, chosen.port())).toList());
+        return fields;
+    }
+
+    private Map<String, Object> endpoint(Judged judged, ServiceSpec.Port port) {
+        var pod = judged.candidate().pod();
+        var grant = pod.node() == null ? null : view.grant(pod.node());
+        var fields = new LinkedHashMap<String, Object>();
+        fields.put("pod", pod.name());
+        fields.put("node", grant == null ? "" : grant.payload().name());
+        fields.put(
+                "address",
+                new Frontend.Backend(judged.candidate().address(), pod.target(port)).toString());
+        fields.put("verdict", word(judged.verdict()));
+        fields.put("why", why(judged));
+        fields.put("since", since(judged));
+        return fields;
+    }
+
+    private static String why(Judged judged) {
+        boolean claimed = judged.candidate().claim() != null;
+        int millis = Links.NEAR_MILLIS << judged.link().distance();
+        return switch (judged.verdict()) {
+            case CHOSEN ->
+                    switch (judged.way()) {
+                                case HERE -> "on this node";
+                                case TUNNEL -> "by a tunnel, within %d ms".formatted(millis);
+                                case UNDERLAY, NONE -> "outside the fabric, unencrypted";
+                            }
+                            + (judged.candidate().pod().traits().condition()
+                                            == ServiceSpec.Condition.DRAINING
+                                    ? "; it is ending, and no other is ready"
+                                    : claimed
+                                            ? "; its node says that it is ready, and the API does not yet"
+                                            : "");
+            case GONE -> "its node runs no such pod at this address; the API does not know yet";
+            case UNREADY ->
+                    claimed
+                            ? "its node says that it is not ready"
+                            : "the API says that it is not ready";
+            case OUT_OF_REACH -> "its node shares no Community with this one";
+            case NOT_LOCAL -> "the traffic policy is Local";
+            case DEAD -> "no packet passes to its node: see 'selvedge why-not'";
+            case DRAINING -> "it is ending, and others are ready";
+            case UNENCRYPTED -> "no tunnel leads to its host, and to others one does";
+            case SHAKY -> "the way to its node loses packets, or has only just come back";
+            case FAR ->
+                    "a round trip takes up to %d ms, and to others less than half of it"
+                            .formatted(millis);
+            case NOT_NEAREST -> "it is not among the nearest";
+        };
+    }
+
+    /** Empty where it is the API's word, whose times the audit has. */
+    private static String since(Judged judged) {
+        var claim = judged.candidate().claim();
+        boolean ofLink =
+                switch (judged.verdict()) {
+                    case DEAD, SHAKY, FAR -> true;
+                    case CHOSEN -> claim == null;
+                    default -> false;
+                };
+        if (ofLink && !judged.link().equals(PeerLink.SOUND)) {
+            return Instant.now()
+                    .minusMillis(System.nanoTime() / 1_000_000 - judged.link().since())
+                    .toString();
+        }
+        return claim == null ? "" : Instant.ofEpochSecond(claim.since()).toString();
+    }
+
+    private static String word(Enum<?> value) {
+        return value.name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+}

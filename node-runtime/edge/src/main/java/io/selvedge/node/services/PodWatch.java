@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.services;
+
+import static java.nio.file.StandardWatchEventKinds.ENTRY_CREATE;
+import static java.nio.file.StandardWatchEventKinds.ENTRY_DELETE;
+
+import io.selvedge.driver.PodSource;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.nio.file.WatchKey;
+import java.nio.file.WatchService;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tells which pods run whenever that changes. Each that comes or goes takes or frees an address, of
+ * which the kernel tells at once; what becomes of its containers is asked for, and oftener while no
+ * API can tell. A thread of its own does it, so that a runtime that hangs holds up no rule.
+ */
+final class PodWatch implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(PodWatch.class);
+    private static final Duration CALM = Duration.ofSeconds(5);
+    private static final Duration CUT_OFF = Duration.ofSeconds(1);
+
+    /** So often, and so many times, after an address was taken or freed. */
+    private static final Duration STIRRED = Duration.ofMillis(200);
+
+    private static final int STIRRED_LOOKS = 25;
+
+    /** For which the last word stands when nobody tells, as while a runtime restarts. */
+    private static final Duration SILENCE = Duration.ofSeconds(20);
+
+    private final PodSource source;
+    private final Path leases;
+    private final Consumer<PodSource.@Nullable Reading> listener;
+    private final Thread thread;
+    private volatile boolean cutOff;
+
+    PodWatch(PodSource source, Path leases, Consumer<PodSource.@Nullable Reading> listener) {
+        this.source = source;
+        this.leases = leases;
+        this.listener = listener;
+        this.thread = Thread.ofPlatform().daemon().name("pods").start(this::run);
+    }
+
+    void cutOff(boolean is) {
+        cutOff = is;
+    }
+
+    @Override
+    public void close() {
+        thread.interrupt();
+    }
+
+    private void run() {
+        try (var events = events()) {
+            PodSource.Reading told = new PodSource.Reading("", List.of());
+            long heard = System.nanoTime();
+            WatchKey key = null;
+            for (int stirred = 0; true; stirred = Math.max(0, stirred - 1)) {
+                key = key != null && key.isValid() ? key : register(events);
+                var now = source.read();
+                heard = now == null ? heard : System.nanoTime();
+                if (!Objects.equals(now, told)
+                        && (now != null || System.nanoTime() - heard > SILENCE.toNanos())) {
+                    told = now;
+                    listener.accept(now);
+                }
+                if (isStirred(
+                        events, stirred > 0 ? STIRRED : cutOff || key == null ? CUT_OFF : CALM)) {
+                    stirred = STIRRED_LOOKS;
+                }
+            }
+        } catch (InterruptedException | IOException closed) {
+            LOG.debug("closed", closed);
+        }
+    }
+
+    /** Null where the kernel has no watch to spare: then it is asked each second. */
+    private @Nullable WatchService events() {
+        try {
+            return leases.getFileSystem().newWatchService();
+        } catch (IOException none) {
+            return null;
+        }
+    }
+
+    /** Null before the first pod, which makes the folder. */
+    private @Nullable WatchKey register(@Nullable WatchService events) {
+        try {
+            return events == null ? null : leases.register(events, ENTRY_CREATE, ENTRY_DELETE);
+        } catch (IOException notYet) {
+            return null;
+        }
+    }
+
+    private static boolean isStirred(@Nullable WatchService events, Duration within)
+            throws InterruptedException {
+        if (events == null) {
+            TimeUnit.NANOSECONDS.sleep(within.toNanos());
+            return false;
+        }
+        var key = events.poll(within.toMillis(), TimeUnit.MILLISECONDS);
+        return key != null && !key.pollEvents().isEmpty() && key.reset();
+    }
+}

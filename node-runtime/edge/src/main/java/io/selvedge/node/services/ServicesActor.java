@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.services;
+
+import akka.actor.typed.Behavior;
+import akka.actor.typed.PostStop;
+import akka.actor.typed.PreRestart;
+import akka.actor.typed.javadsl.AbstractBehavior;
+import akka.actor.typed.javadsl.ActorContext;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.actor.typed.javadsl.Receive;
+import akka.actor.typed.javadsl.TimerScheduler;
+import io.selvedge.driver.PodSource;
+import io.selvedge.driver.ServiceTable;
+import io.selvedge.node.core.NodeEffect;
+import io.selvedge.node.core.NodeInput;
+import io.selvedge.node.status.OperationLedger;
+import io.selvedge.node.status.StatusBoard;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The shell of the {@link ServiceKeeper}. It has a thread of its own, so that no endpoint waits for
+ * a pass over the machine; of news that came meanwhile it takes the last.
+ */
+public final class ServicesActor extends AbstractBehavior<ServicesActor.Command> {
+    /** For what another does in several steps, and between two repairs of what it keeps undoing. */
+    private static final Duration SETTLING = Duration.ofMillis(100);
+
+    public sealed interface Command {}
+
+    /** What the rules are to be made of from now on. */
+    public record Keep(NodeEffect.KeepServices news) implements Command {}
+
+    private record Running(PodSource.@Nullable Reading pods) implements Command {}
+
+    private record Touched() implements Command {}
+
+    private record Doubt() implements Command {}
+
+    private record Look() implements Command {}
+
+    /** Opens a table. */
+    @FunctionalInterface
+    public interface Tables {
+        /** Has {@code touched} run, by any thread, when another may have changed it. */
+        ServiceTable open(Runnable touched) throws IOException;
+    }
+
+    /**
+     * What it works with.
+     *
+     * @param rules whether the node has any; it tells of its pods either way
+     * @param leases the folder that changes when pods come and go
+     */
+    public record Parts(
+            boolean rules,
+            Tables tables,
+            PodSource pods,
+            Path leases,
+            OperationLedger ledger,
+            StatusBoard board,
+            Consumer<NodeInput> core) {}
+
+    private final TimerScheduler<Command> timers;
+    private final Parts parts;
+    private final ServiceTable table;
+    private final ServiceKeeper keeper;
+    private final AtomicBoolean touched = new AtomicBoolean();
+    private @Nullable PodWatch watch;
+    private boolean due;
+
+    private ServicesActor(
+            ActorContext<Command> context, TimerScheduler<Command> timers, Parts parts)
+            throws IOException {
+        super(context);
+        this.timers = timers;
+        this.parts = parts;
+        var self = context.getSelf();
+        this.table =
+                parts.tables()
+                        .open(() -> {
+                            if (touched.compareAndSet(false, true)) {
+                                self.tell(new Touched());
+                            }
+                        });
+        this.keeper =
+                new ServiceKeeper(
+                        new ServiceKeeper.Parts(
+                                parts.rules(),
+                                table,
+                                parts.ledger(),
+                                parts.board(),
+                                parts.core(),
+                                InstantSource.system(),
+                                () -> System.nanoTime() / 1_000_000));
+    }
+
+    public static Behavior<Command> create(Parts parts) {
+        return Behaviors.setup(context ->
+                Behaviors.withTimers(timers -> new ServicesActor(context, timers, parts)));
+    }
+
+    @Override
+    public Receive<Command> createReceive() {
+        return newReceiveBuilder()
+                .onMessage(Keep.class, keep -> soon(() -> keeper.keep(keep.news())))
+                .onMessage(Running.class, running -> soon(() -> keeper.run(running.pods())))
+                .onMessage(Touched.class, _ -> onTouched())
+                .onMessage(Doubt.class, _ -> soon(this::doubt))
+                .onMessage(Look.class, _ -> onLook())
+                .onSignal(PreRestart.class, _ -> onFailure())
+                .onSignal(PostStop.class, _ -> stop())
+                .build();
+    }
+
+    private Behavior<Command> soon(Runnable news) {
+        news.run();
+        if (!due) {
+            due = true;
+            getContext().getSelf().tell(new Look());
+        }
+        return this;
+    }
+
+    private Behavior<Command> onTouched() {
+        timers.startSingleTimer(new Doubt(), SETTLING);
+        return this;
+    }
+
+    private void doubt() {
+        touched.set(false);
+        keeper.doubt();
+    }
+
+    private Behavior<Command> onLook() {
+        due = false;
+        parts.board().heartbeats().beat(ServiceKeeper.PART);
+        timers.startSingleTimer(new Look(), Duration.ofMillis(keeper.look()));
+        parts.board().heartbeats().rest(ServiceKeeper.PART);
+        if (watch == null && keeper.isServing()) {
+            var self = getContext().getSelf();
+            watch =
+                    new PodWatch(
+                            parts.pods(), parts.leases(), pods -> self.tell(new Running(pods)));
+        }
+        if (watch != null) {
+            watch.cutOff(keeper.isCutOff());
+        }
+        return this;
+    }
+
+    private Behavior<Command> onFailure() {
+        parts.board().heartbeats().rest(ServiceKeeper.PART);
+        parts.board().faults().say(ServiceKeeper.PART, "a bug, which the log shows");
+        return stop();
+    }
+
+    private Behavior<Command> stop() {
+        table.close();
+        if (watch != null) {
+            watch.close();
+        }
+        return this;
+    }
+}

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.settings;
+
+import com.typesafe.config.Config;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a node's services rest on, documented in {@code reference.conf}.
+ *
+ * @param runtimes the sockets at which one may listen; the same of kubelets
+ * @param cniBinDir null where pods do not keep their addresses
+ */
+public record ServiceSettings(
+        boolean enabled,
+        List<Path> runtimes,
+        List<Path> kubelets,
+        Path cniResults,
+        @Nullable Path cniBinDir) {
+    static ServiceSettings of(Config config) {
+        Function<String, Path> ofHost = path -> Path.of(config.getString("services.root"), path);
+        var plugins = config.getString("cni.bin-dir");
+        return new ServiceSettings(
+                config.getBoolean("services.enabled"),
+                config.getStringList("services.runtimes").stream().map(ofHost).toList(),
+                config.getStringList("services.kubelets").stream().map(ofHost).toList(),
+                ofHost.apply(NodeSettings.required(config, "cni.results-dir")),
+                plugins.isBlank() ? null : Path.of(plugins));
+    }
+}

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
+import io.selvedge.plan.service.Frontend;
+import io.selvedge.plan.service.Frontend.Backend;
+import io.selvedge.plan.service.Frontend.Entry;
+import io.selvedge.plan.service.ServiceGround;
+import java.io.IOException;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** What every {@link ServiceTable} does. */
+public abstract class ServiceTableContract {
+    protected static final ServiceGround GROUND =
+            new ServiceGround(
+                    cidrs("10.96.0.0/16", "10.100.0.0/24", "fd96::/112"),
+                    cidrs("10.244.1.0/24", "fd44:0:0:1::/64"),
+                    new TreeSet<>(List.of("ipsec0", "ipsec1")),
+                    "cni0");
+
+    private static final Frontend TILL = tcp("10.96.0.5", "10.244.1.10", "10.244.2.10");
+    private static final Frontend DESK = tcp("fd96::6", "fd44:0:0:2::10");
+
+    protected abstract ServiceTable table();
+
+    /** Has somebody else take from it. */
+    protected abstract void tamper();
+
+    @Test
+    void whenNothingChangedNothingIsDone() throws IOException {
+        assertThat(hold(TILL, DESK)).isPositive();
+        assertThat(table().isUntouched()).isTrue();
+        assertThat(hold(TILL, DESK)).isZero();
+        assertThat(table().change(List.of(TILL), List.of(TILL))).isZero();
+    }
+
+    @Test
+    void aChangeLeavesWhatHoldingAllWould() throws IOException {
+        var many =
+                tcp(
+                        "10.96.0.5",
+                        IntStream.range(10, 50)
+                                .mapToObj(host -> "10.244.2." + host)
+                                .toArray(String[]::new));
+        hold(TILL, DESK);
+        assertThat(table().change(List.of(TILL, DESK), List.of(many))).isPositive();
+        assertThat(table().isUntouched()).isTrue();
+        assertThat(hold(many)).isZero();
+    }
+
+    @Test
+    void whatAnotherTookIsNoticedAndPutBack() throws IOException {
+        hold(TILL, DESK);
+        tamper();
+        assertThat(table().isUntouched()).isFalse();
+        assertThatThrownBy(() -> table().change(List.of(TILL), List.of()))
+                .isInstanceOf(IOException.class);
+        assertThat(hold(TILL, DESK)).isPositive();
+        assertThat(hold(TILL, DESK)).isZero();
+    }
+
+    @Test
+    void twoServicesOfOneAddressLeaveThatOfTheOneThatStays() throws IOException {
+        var successor = tcp("10.96.0.5", "10.244.2.11", "10.244.2.12");
+        hold(TILL);
+        assertThatThrownBy(() -> table().change(List.of(), List.of(successor)))
+                .isInstanceOf(IOException.class);
+        hold(TILL, successor);
+        assertThat(hold(successor)).isPositive();
+        assertThat(table().change(List.of(successor), List.of())).isPositive();
+    }
+
+    @Test
+    void allCanBeTakenAway() throws IOException {
+        hold(TILL);
+        assertThat(table().remove()).isPositive();
+        assertThat(table().remove()).isZero();
+        assertThat(table().rival()).isNull();
+    }
+
+    protected final int hold(Frontend... all) throws IOException {
+        return table().hold(GROUND, List.of(all)::forEach);
+    }
+
+    protected static Frontend tcp(String address, String... backends) {
+        return frontend(Frontend.Kind.CLUSTER_IP, address, Frontend.Protocol.TCP, 80, 0, backends);
+    }
+
+    /** Its backends listen on 8080. */
+    protected static Frontend frontend(
+            Frontend.Kind kind,
+            String address,
+            Frontend.Protocol protocol,
+            int port,
+            int affinity,
+            String... backends) {
+        var all = Stream.of(backends).map(IpAddress::parse).sorted().toList();
+        return new Frontend(
+                "shop/till",
+                new Entry(kind, IpAddress.parse(address), protocol, port),
+                all.stream().map(each -> new Backend(each, 8080)).toList(),
+                List.of(),
+                affinity,
+                all.stream()
+                        .filter(each ->
+                                kind == Frontend.Kind.CLUSTER_IP
+                                        && GROUND.pods().stream()
+                                                .anyMatch(own -> own.contains(each)))
+                        .toList());
+    }
+
+    private static SortedSet<Cidr> cidrs(String... all) {
+        return Stream.of(all).map(Cidr::parse).collect(Collectors.toCollection(TreeSet::new));
+    }
+}

@@ -1,0 +1,417 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.nft.service;
+
+import static io.selvedge.node.testing.EchoServer.REFUSED;
+import static io.selvedge.node.testing.EchoServer.SILENT;
+import static io.selvedge.plan.service.Frontend.Kind.CLUSTER_IP;
+import static io.selvedge.plan.service.Frontend.Kind.HOST_PORT;
+import static io.selvedge.plan.service.Frontend.Kind.NODE_PORT;
+import static io.selvedge.plan.service.Frontend.Kind.NODE_PORT_OF_PEERS;
+import static io.selvedge.plan.service.Frontend.Kind.NODE_PORT_OF_STRANGERS;
+import static io.selvedge.plan.service.Frontend.Protocol.SCTP;
+import static io.selvedge.plan.service.Frontend.Protocol.TCP;
+import static io.selvedge.plan.service.Frontend.Protocol.UDP;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.selvedge.driver.ServiceTable;
+import io.selvedge.driver.ServiceTableContract;
+import io.selvedge.node.testing.EchoServer;
+import io.selvedge.node.testing.NetworkNamespace;
+import io.selvedge.plan.service.Frontend;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What the table of services does to real connections, behind the real filter (S1, S4). */
+class ServiceTableNetnsIT extends ServiceTableContract {
+    private static final String VIP = "10.96.0.5";
+    private static final String GATEWAY = "10.244.1.1";
+
+    private final ServedHost host = new ServedHost();
+    @TempDir private Path state;
+    private NftServiceTable table;
+
+    @BeforeEach
+    void build() throws IOException {
+        host.build(state);
+        table = open();
+    }
+
+    private NftServiceTable open() {
+        return host.node.inside(() -> {
+            try {
+                return new NftServiceTable(host.node.commands(), state);
+            } catch (IOException refused) {
+                throw new UncheckedIOException(refused);
+            }
+        });
+    }
+
+    @AfterEach
+    void delete() throws IOException {
+        table.close();
+        host.close();
+    }
+
+    @Override
+    protected ServiceTable table() {
+        return table;
+    }
+
+    @Override
+    protected void tamper() {
+        host.node.exec("nft flush map " + NftServiceTable.TABLE + " to_tcp4");
+    }
+
+    @Test
+    void podsAndTheHostReachAllKindsOfEndpointsOfBothFamilies() throws IOException {
+        hold(
+                tcp(VIP, "10.244.1.10", "10.244.1.11", "10.244.2.10", "192.0.2.1", "192.0.2.2"),
+                tcp("fd96::5", "fd44:0:0:1::10", "fd44:0:0:1::11", "fd44:0:0:2::10"),
+                tcp("10.100.0.5", "10.244.2.11"));
+
+        assertThat(calls(host.pod, VIP, 80, 500))
+                .containsOnlyKeys(
+                        "10.244.1.10 sees 10.244.1.1",
+                        "10.244.1.11 sees 10.244.1.10",
+                        "10.244.2.10 sees 10.244.1.10",
+                        "192.0.2.1 sees 10.244.1.10",
+                        "192.0.2.2 sees 192.0.2.1")
+                .allSatisfy((_, calls) -> assertThat(calls).isBetween(55L, 145L));
+        assertThat(calls(host.pod, "fd96::5", 80, 60))
+                .containsOnlyKeys(
+                        "fd44:0:0:1::10 sees fd44:0:0:1::1",
+                        "fd44:0:0:1::11 sees fd44:0:0:1::10",
+                        "fd44:0:0:2::10 sees fd44:0:0:1::10");
+        assertThat(calls(host.pod, "10.100.0.5", 80, 1))
+                .containsOnlyKeys("10.244.2.11 sees 10.244.1.10");
+        assertThat(calls(host.node, VIP, 80, 100))
+                .as("without a default route")
+                .containsOnlyKeys(
+                        "10.244.1.10 sees 10.244.1.1",
+                        "10.244.1.11 sees 10.244.1.1",
+                        "10.244.2.10 sees 10.244.1.1",
+                        "192.0.2.1 sees 100.71.0.11",
+                        "192.0.2.2 sees 192.0.2.1");
+        assertThat(calls(host.node, "fd96::5", 80, 60))
+                .hasSize(3)
+                .allSatisfy((said, _) -> assertThat(said).endsWith("sees fd44:0:0:1::1"));
+        assertThat(host.node.inside(() -> EchoServer.connect("192.0.2.1", "10.100.0.5", 80)))
+                .isEqualTo("10.244.2.11 sees 10.244.1.1");
+    }
+
+    @Test
+    void whereTheBridgeHidesPacketsFromNetfilterAnswersStillComeBack() throws IOException {
+        host.node.exec("sysctl -q -w net.bridge.bridge-nf-call-iptables=0");
+        hold(tcp(VIP, "10.244.1.10", "10.244.1.11"));
+        assertThat(calls(host.pod, VIP, 80, 40))
+                .containsOnlyKeys("10.244.1.10 sees 10.244.1.1", "10.244.1.11 sees 10.244.1.1");
+    }
+
+    @Test
+    void aNodePortGoesByItsPolicyAndLeadsFromNoTunnelIntoAnother() throws IOException {
+        var any = frontend(NODE_PORT, GATEWAY, TCP, 30080, 0, "10.244.1.11", "10.244.2.10");
+        var own = frontend(NODE_PORT_OF_PEERS, GATEWAY, TCP, 30080, 0, "10.244.1.11");
+        var six = frontend(NODE_PORT, "fd44:0:0:1::1", TCP, 30080, 0, "fd44:0:0:2::10");
+        hold(any, own, six, frontend(HOST_PORT, GATEWAY, TCP, 8080, 0, "192.0.2.1"));
+        assertThat(calls(host.lan, "192.0.2.1", 30080, 40))
+                .containsOnlyKeys("10.244.1.11 sees 192.0.2.2", "10.244.2.10 sees 10.244.1.1");
+        assertThat(calls(host.lan, "2001:db8::1", 30080, 1))
+                .containsOnlyKeys("fd44:0:0:2::10 sees fd44:0:0:1::1");
+        assertThat(calls(host.peer, GATEWAY, 30080, 20))
+                .containsOnlyKeys("10.244.1.11 sees 10.244.2.10");
+        assertThat(calls(host.peer, GATEWAY, 8080, 1))
+                .as("the host's network")
+                .containsOnlyKeys("192.0.2.1 sees 10.244.2.10");
+
+        table.change(
+                List.of(),
+                List.of(frontend(NODE_PORT_OF_STRANGERS, GATEWAY, TCP, 30080, 0, "10.244.1.11")));
+        assertThat(calls(host.lan, "192.0.2.1", 30080, 20))
+                .containsOnlyKeys("10.244.1.11 sees 192.0.2.2");
+        for (var inside : List.of(host.pod, host.mate, host.node)) {
+            assertThat(calls(inside, "192.0.2.1", 30080, 40).keySet())
+                    .map(said -> said.split(" ", -1)[0])
+                    .containsExactlyInAnyOrder("10.244.1.11", "10.244.2.10");
+        }
+    }
+
+    @Test
+    void theFilterStillKeepsStrangersApart() throws IOException {
+        hold(tcp(VIP, "10.244.3.10"), frontend(NODE_PORT, GATEWAY, TCP, 30080, 0, "10.244.3.10"));
+        assertThat(calls(host.pod, VIP, 80, 1)).containsOnlyKeys(SILENT);
+        assertThat(calls(host.lan, "192.0.2.1", 30080, 1)).containsOnlyKeys(SILENT);
+    }
+
+    @Test
+    void withoutAnEndpointAllIsRefusedAtOnce() throws IOException {
+        hold(tcp(VIP), frontend(NODE_PORT, GATEWAY, TCP, 8080, 0));
+        for (var address : List.of(VIP, "10.96.9.9", "fd96::5")) {
+            assertThat(calls(host.pod, address, 80, 20)).as(address).containsOnlyKeys(REFUSED);
+            assertThat(calls(host.node, address, 80, 20)).as(address).containsOnlyKeys(REFUSED);
+            try (var flow = host.pod.inside(() -> EchoServer.flow(address, 53))) {
+                assertThat(EchoServer.ask(flow)).as(address).isEqualTo(REFUSED);
+            }
+        }
+        assertThat(calls(host.lan, "192.0.2.1", 8080, 1))
+                .as("whoever listens there")
+                .containsOnlyKeys(REFUSED);
+    }
+
+    @Test
+    void aUdpFlowEndsWithItsEndpointAlsoWithTheLastAndNotBefore() throws IOException {
+        var first = udp("10.244.2.10");
+        var draining =
+                udp("10.244.2.11").stream()
+                        .map(each ->
+                                new Frontend(
+                                        each.service(),
+                                        each.entry(),
+                                        each.backends(),
+                                        first.getFirst().backends(),
+                                        0,
+                                        List.of()))
+                        .toList();
+        table.hold(GROUND, first::forEach);
+        try (var ofPod = host.pod.inside(() -> EchoServer.flow(VIP, 53));
+                var ofLan = host.lan.inside(() -> EchoServer.flow("192.0.2.1", 30053))) {
+            Supplier<List<String>> answerers =
+                    () ->
+                            Stream.of(ofPod, ofLan)
+                                    .map(flow -> EchoServer.ask(flow).split(" ", -1)[0])
+                                    .distinct()
+                                    .toList();
+            assertThat(answerers.get()).containsExactly("10.244.2.10");
+            table.change(first, draining);
+            assertThat(answerers.get()).containsExactly("10.244.2.10");
+            table.change(draining, udp("10.244.2.11"));
+            assertThat(answerers.get()).containsExactly("10.244.2.11");
+            table.change(udp("10.244.2.11"), udp());
+            assertThat(answerers.get()).containsExactly(REFUSED);
+            table.change(udp(), first);
+            assertThat(answerers.get()).containsExactly("10.244.2.10");
+            hold();
+            assertThat(answerers.get())
+                    .as("what went while no process ran")
+                    .containsExactly(REFUSED);
+        }
+    }
+
+    private static List<Frontend> udp(String... backends) {
+        return List.of(
+                frontend(CLUSTER_IP, VIP, UDP, 53, 0, backends),
+                frontend(NODE_PORT, GATEWAY, UDP, 30053, 0, backends));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "10.96.0.5, 10.244.2.10 10.244.1.11 192.0.2.1",
+        "fd96::5, fd44:0:0:2::10 fd44:0:0:1::11 fd44:0:0:1::10"
+    })
+    void aClientStaysWithItsEndpointUntilThatGoesOrItsTimeIsOver(String address, String endpoints)
+            throws IOException {
+        var left = new ArrayList<>(List.of(endpoints.split(" ", -1)));
+        Function<Integer, Frontend> sticky =
+                seconds ->
+                        frontend(
+                                CLUSTER_IP, address, TCP, 80, seconds, left.toArray(String[]::new));
+        var all = sticky.apply(600);
+        hold(all);
+        var first = calls(host.pod, address, 80, 30).keySet();
+        assertThat(first).hasSize(1);
+        assertThat(hold(all)).isZero();
+
+        var given = first.iterator().next().split(" ", -1)[0];
+        left.remove(left.get(left.getFirst().equals(given) ? 1 : 0));
+        var fewer = sticky.apply(600);
+        table.change(List.of(all), List.of(fewer));
+        assertThat(calls(host.pod, address, 80, 30).keySet()).as("another went").isEqualTo(first);
+        left.remove(given);
+        var last = sticky.apply(1);
+        table.change(List.of(fewer), List.of(last));
+        assertThat(calls(host.pod, address, 80, 1).keySet())
+                .singleElement()
+                .asString()
+                .startsWith(left.getFirst());
+        var remembered =
+                "nft list map "
+                        + NftServiceTable.TABLE
+                        + " "
+                        + ServiceSet.CLIENTS.in(address.contains(":"));
+        assertThat(host.node.exec(remembered)).contains("expires");
+        await().untilAsserted(
+                        () -> assertThat(host.node.exec(remembered)).doesNotContain("expires"));
+    }
+
+    @Test
+    void aClientOfANodePortStaysToo() throws IOException {
+        hold(
+                frontend(
+                        NODE_PORT,
+                        GATEWAY,
+                        TCP,
+                        30080,
+                        600,
+                        "10.244.1.10",
+                        "10.244.1.11",
+                        "10.244.2.10",
+                        "10.244.2.11"));
+        assertThat(calls(host.lan, "192.0.2.1", 30080, 30))
+                .hasSize(1)
+                .doesNotContainKeys(REFUSED, SILENT);
+    }
+
+    /** This kernel may have no SCTP of its own. */
+    @Test
+    void anInitOfSctpIsTranslatedOrRefusedAsSctpHeeds() throws IOException {
+        hold(frontend(CLUSTER_IP, VIP, SCTP, 80, 0, "10.244.2.10"));
+        host.peer.exec(
+                "nft -f -",
+                "table ip seen { chain in { type filter hook prerouting priority raw; ip daddr 10.244.2.10 sctp dport 8080 counter drop; }; }\n");
+        host.pod.exec(
+                "nft -f -",
+                "table ip seen { chain in { type filter hook prerouting priority raw; icmp code prot-unreachable counter; }; }\n");
+        var init =
+                ByteBuffer.allocate(32)
+                        .putShort((short) 5000)
+                        .putShort((short) 80)
+                        .putLong(0)
+                        .putInt(1 << 24 | 20)
+                        .putInt(7)
+                        .putInt(65_535)
+                        .putInt(0x10001)
+                        .putInt(1);
+        var sum = new CRC32C();
+        sum.update(init.array());
+        var packet =
+                Files.write(
+                        state.resolve("init"),
+                        init.order(ByteOrder.LITTLE_ENDIAN)
+                                .putInt(8, (int) sum.getValue())
+                                .array());
+
+        for (var address : List.of(VIP, "10.96.9.9")) {
+            host.pod.exec("socat -u OPEN:%s IP4-SENDTO:%s:132".formatted(packet, address));
+        }
+        await().untilAsserted(() ->
+                assertThat(List.of(host.peer, host.pod))
+                        .allSatisfy(each ->
+                                assertThat(each.exec("nft list table ip seen"))
+                                        .contains("packets 1 ")));
+    }
+
+    @Test
+    void noConnectionFailsWhileEndpointsChangeOrRulesAreWrittenAnew() throws Exception {
+        var all = List.of("10.244.1.11", "10.244.2.10", "10.244.2.11", "192.0.2.1", "192.0.2.2");
+        var standing = tcp(VIP, all.getFirst());
+        hold(standing);
+        var calls =
+                CompletableFuture.supplyAsync(
+                        () -> calls(host.pod, VIP, 80, 10_000), Thread.ofPlatform()::start);
+        int changes = 0;
+        for (var random = new SplittableRandom(1); !calls.isDone(); changes++) {
+            var next =
+                    tcp(
+                            VIP,
+                            random.ints(1 + random.nextInt(4), 0, all.size())
+                                    .distinct()
+                                    .mapToObj(all::get)
+                                    .toArray(String[]::new));
+            table.change(List.of(standing), List.of(next));
+            standing = next;
+            if (changes % 500 == 0) {
+                Files.delete(state.resolve("services.seal"));
+                table.close();
+                table = open();
+                assertThat(hold(standing)).as("as after an upgrade").isEqualTo(1);
+            }
+        }
+        assertThat(calls.get().keySet())
+                .as("in %d changes", changes)
+                .allMatch(said -> said.contains(" sees "));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "flush table %s",
+                "delete table %s",
+                "add table %s { flags dormant; }",
+                "insert rule %s services drop",
+                "add chain %s wall { type filter hook forward priority 0; policy drop; }",
+                "add chain %s refuse_forward { policy drop; }",
+                "add element %s to_tcp4 { 10.96.0.5 . 80 . 10000 : 10.244.3.10 . 1 }",
+                "flush table %s; delete set %1$s hairpins6"
+            })
+    void whateverAnotherDoesToTheTableIsUndone(String deed) throws IOException {
+        var till = tcp(VIP, "10.244.2.10", "10.244.2.11");
+        hold(till);
+        host.node.exec("nft -f -", deed.formatted(NftServiceTable.TABLE) + "\n");
+        assertThat(hold(till)).isPositive();
+        assertThat(calls(host.pod, VIP, 80, 30))
+                .containsOnlyKeys("10.244.2.10 sees 10.244.1.10", "10.244.2.11 sees 10.244.1.10");
+        table.close();
+        table = open();
+        assertThat(hold(till)).as("and the next process finds nothing to do").isZero();
+    }
+
+    @Test
+    void whatNftListsCanBeLoadedAgain() throws IOException {
+        var sticky = frontend(CLUSTER_IP, VIP, TCP, 80, 600, "10.244.1.10", "10.244.2.10");
+        hold(sticky, udp("10.244.2.10").getLast(), tcp("fd96::5", "fd44:0:0:1::10"));
+        calls(host.pod, VIP, 80, 1);
+        var saved = host.node.exec("nft list table " + NftServiceTable.TABLE);
+        host.node.exec("nft -f -", "delete table " + NftServiceTable.TABLE + "\n" + saved);
+        assertThat(calls(host.pod, VIP, 80, 20)).hasSize(1).doesNotContainKeys(REFUSED, SILENT);
+    }
+
+    @Test
+    void aKubeProxyIsFoundAndLeftAloneAndAnswersSecond() throws IOException {
+        host.node.exec("iptables-nft -t nat -N KUBE-SERVICES");
+        assertThat(table.rival()).contains("iptables, chain KUBE-SERVICES");
+        host.node.exec(
+                "nft -f -",
+                "table ip kube-proxy { chain nat { type nat hook prerouting priority dstnat; ip daddr 10.96.0.0/16 tcp dport 80 dnat to 10.244.2.11:8080; }; }\n");
+        var theirs = host.node.exec("nft list table ip kube-proxy");
+        hold(tcp(VIP, "10.244.2.10"), tcp("10.96.0.6"));
+
+        assertThat(table.rival()).contains("table kube-proxy", "Selvedge answers first");
+        assertThat(calls(host.pod, VIP, 80, 5)).containsOnlyKeys("10.244.2.10 sees 10.244.1.10");
+        assertThat(calls(host.pod, "10.96.0.6", 80, 1))
+                .containsOnlyKeys("10.244.2.11 sees 10.244.1.10");
+        assertThat(host.node.exec("nft list table ip kube-proxy")).isEqualTo(theirs);
+    }
+
+    /** How often each answer came. */
+    private static Map<String, Long> calls(NetworkNamespace from, String to, int port, int times) {
+        return from.inside(() ->
+                Stream.generate(() -> EchoServer.connect(null, to, port))
+                        .limit(times)
+                        .collect(
+                                Collectors.groupingBy(
+                                        said -> said, TreeMap::new, Collectors.counting())));
+    }
+}

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.testing;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.ConnectException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.PortUnreachableException;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers on TCP and UDP 8080 of one address with that address and the client's, as the server sees
+ * it. Make it, and ask, by {@link NetworkNamespace#inside}.
+ */
+public final class EchoServer implements AutoCloseable {
+    public static final String REFUSED = "refused";
+    public static final String SILENT = "silent";
+
+    private static final int PATIENCE_MILLIS = 1_500;
+
+    private final ServerSocket tcp;
+    private final DatagramSocket udp;
+
+    public EchoServer(String address) {
+        try {
+            tcp = new ServerSocket(8080, 1_024, InetAddress.ofLiteral(address));
+            udp = new DatagramSocket(8080, InetAddress.ofLiteral(address));
+        } catch (IOException taken) {
+            throw new UncheckedIOException(taken);
+        }
+        serve(() -> {
+            try (var client = tcp.accept()) {
+                client.getOutputStream().write(answer(address, client.getInetAddress()));
+            }
+        });
+        serve(() -> {
+            var packet = new DatagramPacket(new byte[100], 100);
+            udp.receive(packet);
+            packet.setData(answer(address, packet.getAddress()));
+            udp.send(packet);
+        });
+    }
+
+    private interface Serving {
+        void once() throws IOException;
+    }
+
+    private void serve(Serving serving) {
+        Thread.ofPlatform()
+                .daemon()
+                .start(() -> {
+                    while (!tcp.isClosed()) {
+                        try {
+                            serving.once();
+                        } catch (IOException ended) {
+                            // By its client, or for good.
+                        }
+                    }
+                });
+    }
+
+    private static byte[] answer(String own, InetAddress client) {
+        return (own + " sees " + client.getHostAddress().replaceFirst("(:0)+:(\\w+)$", "::$2"))
+                .getBytes(StandardCharsets.UTF_8);
+    }
+
+    /** From whichever address, unless one is named. */
+    public static String connect(@Nullable String source, String to, int port) {
+        try (var socket = new Socket()) {
+            socket.bind(
+                    source == null
+                            ? null
+                            : new InetSocketAddress(InetAddress.ofLiteral(source), 0));
+            socket.setSoTimeout(PATIENCE_MILLIS);
+            socket.connect(new InetSocketAddress(InetAddress.ofLiteral(to), port), PATIENCE_MILLIS);
+            return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        } catch (IOException failed) {
+            return outcome(failed);
+        }
+    }
+
+    /** A UDP flow. */
+    public static DatagramSocket flow(String to, int port) {
+        try {
+            var socket = new DatagramSocket();
+            socket.setSoTimeout(PATIENCE_MILLIS);
+            socket.connect(InetAddress.ofLiteral(to), port);
+            return socket;
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+
+    public static String ask(DatagramSocket flow) {
+        try {
+            flow.send(new DatagramPacket(new byte[1], 1));
+            var answer = new DatagramPacket(new byte[100], 100);
+            flow.receive(answer);
+            return new String(answer.getData(), 0, answer.getLength(), StandardCharsets.UTF_8);
+        } catch (IOException failed) {
+            return outcome(failed);
+        }
+    }
+
+    private static String outcome(IOException failed) {
+        return switch (failed) {
+            case SocketTimeoutException _ -> SILENT;
+            case ConnectException _, PortUnreachableException _ -> REFUSED;
+            default -> failed.toString();
+        };
+    }
+
+    @Override
+    public void close() throws IOException {
+        tcp.close();
+        udp.close();
+    }
+}
