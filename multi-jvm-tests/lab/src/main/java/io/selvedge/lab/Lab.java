@@ -83,6 +83,14 @@ public final class Lab {
         return fabric;
     }
 
+    /** The address of this number in its first service CIDR; null where it has none. */
+    public @Nullable String serviceAddress(int number) {
+        return FolderEnroller.intent(paths).fabric().serviceCidrs().stream()
+                .findFirst()
+                .map(range -> range.address(number).toString())
+                .orElse(null);
+    }
+
     /** The folder of manifests that the authority watches. */
     public Path intentFolder() {
         return paths.intent();
@@ -113,7 +121,7 @@ public final class Lab {
     }
 
     public String podAddress(String pod) {
-        var address = new Pods(paths, NO_NETWORK).address(pod);
+        var address = new Pods(paths).address(pod);
         if (address.isEmpty()) {
             throw new LabException(
                     "pod %s has no address; look at %s".formatted(pod, paths.log(podNode(pod))));
@@ -123,7 +131,7 @@ public final class Lab {
 
     /** By the pods' names; empty for one that has none. */
     SortedMap<String, String> podAddresses() {
-        var pods = new Pods(paths, NO_NETWORK);
+        var pods = new Pods(paths);
         var addresses = new TreeMap<String, String>();
         topology.pods().forEach(pod -> addresses.put(pod.name(), pods.address(pod.name())));
         return addresses;
@@ -137,10 +145,10 @@ public final class Lab {
                 .orElseThrow();
     }
 
-    private static final PodNetwork NO_NETWORK =
-            (_, _, _, _) -> {
-                throw new LabException("pods are made by 'lab up' only");
-            };
+    /** For what happens to its pods and machines. */
+    public Mishaps mishaps() {
+        return new Mishaps(paths, this);
+    }
 
     /** Each node's status, or null for those that do not answer. */
     public Map<String, @Nullable NodeAnswer> statuses() {

@@ -21,7 +21,7 @@ final class LabBuilder {
     private final LabTopology topology;
     private final NodeConfig.Intent source;
     private final Enroller enroller;
-    private final PodNetwork podNetwork;
+
     private final Progress progress;
 
     LabBuilder(
@@ -29,14 +29,13 @@ final class LabBuilder {
             Manifests manifests,
             NodeConfig.Intent source,
             Enroller enroller,
-            PodNetwork podNetwork,
             Progress progress) {
         this.paths = paths;
         this.manifests = manifests;
         this.topology = manifests.topology();
         this.source = source;
         this.enroller = enroller;
-        this.podNetwork = podNetwork;
+
         this.progress = progress;
     }
 
@@ -136,7 +135,7 @@ final class LabBuilder {
             progress.print("pods: %d, by kubelets".formatted(topology.pods().size()));
             return;
         }
-        var pods = new Pods(paths, podNetwork);
+        var pods = new Pods(paths);
         var failures = new ConcurrentLinkedQueue<String>();
         try (var each = Executors.newVirtualThreadPerTaskExecutor()) {
             for (var node : topology.nodes()) {

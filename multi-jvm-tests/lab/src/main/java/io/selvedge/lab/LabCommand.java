@@ -28,6 +28,7 @@ import picocli.CommandLine.Spec;
 /** The command line of the lab. Needs root. */
 @Command(
         name = "lab",
+        subcommands = {MishapCommands.Restart.class, MishapCommands.Reboot.class},
         description =
                 "A whole fabric on this machine, in network namespaces, to play with. Needs root.",
         footer = {
@@ -352,11 +353,11 @@ public final class LabCommand extends CommandGroup {
         return new LabPaths(name);
     }
 
-    private Lab lab() {
+    Lab lab() {
         return Lab.open(paths());
     }
 
-    private int done(String done, String... next) {
+    int done(String done, String... next) {
         DoneAndNext.print(spec.commandLine().getOut(), done, next);
         return ExitCode.DONE.code();
     }

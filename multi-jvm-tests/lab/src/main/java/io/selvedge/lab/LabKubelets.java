@@ -73,7 +73,7 @@ record LabKubelets(LabPaths paths, Lab lab) {
 """
 apiVersion: v1
 kind: Pod
-metadata: { name: %s, namespace: default }
+metadata: { name: %s, namespace: default, labels: { app: lab } }
 spec:
   nodeName: %s
   automountServiceAccountToken: false
@@ -106,6 +106,7 @@ spec:
                     "attach",
                     netns,
                     Long.toString(processOf(netns).orElseThrow().pid()));
+            new Pods(paths).serve(pod.name());
         }
     }
 

@@ -71,7 +71,7 @@ final class LabMachines {
 
         NodeConfig.write(paths, name, NodeConfig.Intent.NOWHERE);
         new NodeProcess(paths, name).start();
-        new Pods(paths, LabParts.podNetwork()).makeOn(name, topology, patience);
+        new Pods(paths).makeOn(name, topology, patience);
         progress.print("%s runs, with its pod".formatted(name));
         var grown = lab.anew();
         grown.awaitAnswer(name, patience);

@@ -142,6 +142,14 @@ record LabPaths(Path base, String lab) {
         return node(node).resolve("cni/net.d");
     }
 
+    Path plugins(String node) {
+        return node(node).resolve("cni/plugins");
+    }
+
+    Path cniResults(String node) {
+        return node(node).resolve("cni/results");
+    }
+
     Path addressLeases(String node) {
         return node(node).resolve("cni/ipam");
     }

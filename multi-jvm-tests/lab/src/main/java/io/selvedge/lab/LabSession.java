@@ -19,21 +19,20 @@ public final class LabSession {
 
     private final LabPaths paths;
     private final Enroller enroller;
-    private final PodNetwork podNetwork;
+
     private final Progress progress;
     private Duration started = Duration.ZERO;
     private NodeConfig.Intent source = NodeConfig.Intent.FOLDER;
 
     /** A session with the parts that production nodes need. */
     public static LabSession of(String lab, Progress progress) {
-        return new LabSession(
-                new LabPaths(lab), LabParts.enroller(), LabParts.podNetwork(), progress);
+        return new LabSession(new LabPaths(lab), new FolderEnroller(), progress);
     }
 
-    LabSession(LabPaths paths, Enroller enroller, PodNetwork podNetwork, Progress progress) {
+    LabSession(LabPaths paths, Enroller enroller, Progress progress) {
         this.paths = paths;
         this.enroller = enroller;
-        this.podNetwork = podNetwork;
+
         this.progress = progress;
     }
 
@@ -66,7 +65,7 @@ public final class LabSession {
         LabBuilder.claim(paths);
         boolean done = false;
         try {
-            var builder = new LabBuilder(paths, read, source, enroller, podNetwork, progress);
+            var builder = new LabBuilder(paths, read, source, enroller, progress);
             var lab = builder.build(cuts);
             started = progress.elapsed();
             builder.pods(lab, patience);
@@ -106,7 +105,15 @@ public final class LabSession {
         return paths.socket(Lab.fabric(paths).authority());
     }
 
-    /** The settings of that node. */
+    /** The socket of any node; empty where the lab has none of this name. */
+    public static Optional<Path> socket(String lab, String node) {
+        var paths = new LabPaths(lab);
+        return isUp(lab) && Lab.fabric(paths).members().containsKey(node)
+                ? Optional.of(paths.socket(node))
+                : Optional.empty();
+    }
+
+    /** The settings of the node that publishes. */
     public static Path authorityConfig(String lab) {
         var paths = new LabPaths(lab);
         return paths.config(Lab.fabric(paths).authority());

@@ -2,11 +2,22 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+
 import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.invoke.MethodHandle;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.function.BiFunction;
 
 /** A named network namespace of this machine. */
 public record Netns(String name) {
@@ -23,6 +34,50 @@ public record Netns(String name) {
         var all = new ArrayList<>(List.of("nsenter", "--net=" + path()));
         all.addAll(command);
         return all;
+    }
+
+    /**
+     * Makes something in a thread that is inside, as all are that it starts; a socket stays there.
+     */
+    public <T> T inside(Callable<T> make) {
+        var made =
+                new FutureTask<>(() -> {
+                    enter();
+                    return make.call();
+                });
+        Thread.ofPlatform().daemon().start(made);
+        try {
+            return made.get();
+        } catch (ExecutionException failed) {
+            throw new LabException("in %s: %s".formatted(name, failed.getCause()), failed);
+        } catch (InterruptedException stopped) {
+            Thread.currentThread().interrupt();
+            throw new LabException("interrupted", stopped);
+        }
+    }
+
+    @SuppressWarnings("restricted") // Java has no setns(2)
+    private void enter() throws IOException {
+        var linker = Linker.nativeLinker();
+        BiFunction<String, FunctionDescriptor, MethodHandle> libc =
+                (function, type) ->
+                        linker.downcallHandle(linker.defaultLookup().findOrThrow(function), type);
+        int code;
+        try (var arena = Arena.ofConfined()) {
+            var file =
+                    libc.apply("open", FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_INT))
+                            .invoke(arena.allocateFrom(path().toString()), 0);
+            code =
+                    (int)
+                            libc.apply("setns", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT))
+                                    .invoke(file, 0);
+            libc.apply("close", FunctionDescriptor.ofVoid(JAVA_INT)).invoke(file);
+        } catch (Throwable never) {
+            throw new IllegalStateException(never);
+        }
+        if (code != 0) {
+            throw new IOException("setns is refused");
+        }
     }
 
     String must(String... command) {

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
+import io.selvedge.lab.cni.CniChain;
 import java.io.IOException;
 import java.nio.file.Files;
 
@@ -29,6 +30,15 @@ final class NodeConfig {
             Files.createDirectories(paths.data(node));
             Files.createDirectories(paths.conflists(node));
             Files.createDirectories(paths.addressLeases(node));
+            Files.createDirectories(paths.cniResults(node));
+            Lab.delete(paths.plugins(node));
+            Files.createDirectories(paths.plugins(node));
+            try (var plugins = Files.list(CniChain.DEBIAN)) {
+                for (var plugin : plugins.toList()) {
+                    Files.createSymbolicLink(
+                            paths.plugins(node).resolve(plugin.getFileName()), plugin);
+                }
+            }
             Files.writeString(paths.config(node), text(paths, node, intent));
         } catch (IOException full) {
             throw new LabException("cannot write " + paths.config(node) + ": " + full, full);
@@ -60,6 +70,7 @@ final class NodeConfig {
           cluster-port = 2551
           ipsec { backend = auto, charon = "/usr/sbin/charon-systemd" }
           cni { conf-dir = "%s", bridge = cni0, ipam-dir = "%s", probe-namespace = %s }
+          %s
         %s}
         """
                 .formatted(
@@ -69,6 +80,11 @@ final class NodeConfig {
                         paths.conflists(node),
                         paths.addressLeases(node),
                         paths.netns(node + "-probe").name(),
+                        // This host's own runtime is no lab's.
+                        intent == Intent.KUBELETS
+                                ? ""
+                                : "cni { bin-dir = \"%s\", results-dir = \"%s\" }, services { runtimes = [], kubelets = [] }"
+                                        .formatted(paths.plugins(node), paths.cniResults(node)),
                         intent == Intent.NOWHERE ? "" : publishes);
     }
 }

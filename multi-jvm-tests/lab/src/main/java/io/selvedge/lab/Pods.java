@@ -3,6 +3,7 @@
 package io.selvedge.lab;
 
 import com.fasterxml.jackson.jr.ob.JSON;
+import io.selvedge.lab.cni.CniChain;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,16 +12,11 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The pods of a lab: namespaces that the CNI plugins of their nodes connect. */
-final class Pods {
-    private final LabPaths paths;
-    private final PodNetwork network;
-
-    Pods(LabPaths paths, PodNetwork network) {
-        this.paths = paths;
-        this.network = network;
-    }
-
+/**
+ * The pods of a lab: namespaces that the CNI plugins of their nodes connect. Each answers on TCP
+ * 8080 and UDP 8053 with its name.
+ */
+record Pods(LabPaths paths) {
     /** The conflist that the node wrote, once it did: the first, as a runtime would take. */
     private @Nullable Path conflist(String node) {
         try (var files = Files.list(paths.conflists(node))) {
@@ -47,15 +43,75 @@ final class Pods {
                     "%s wrote no conflist in %d s; look at %s"
                             .formatted(node, patience.toSeconds(), paths.log(node)));
         }
-        topology.podsOf(node).forEach(pod -> add(pod, conflist));
+        topology.podsOf(node).forEach(this::add);
     }
 
-    private void add(LabTopology.Pod pod, Path conflist) {
+    void add(LabTopology.Pod pod) {
         var netns = paths.netns(pod.name());
         Exec.must("ip", "netns", "add", netns.name());
         netns.ip(List.of("link set lo up"));
-        var onNode = paths.netns(pod.node()).command(List.of());
-        network.add(conflist, onNode, netns.name(), netns.path());
+        try {
+            chain(pod).add(sandbox(pod));
+        } catch (IOException failed) {
+            throw new LabException(
+                    "CNI did not connect %s: %s".formatted(pod.name(), failed.getMessage()),
+                    failed);
+        }
+        serve(pod.name());
+    }
+
+    /** Starts its servers. */
+    void serve(String pod) {
+        var answer = "SYSTEM:%secho " + pod;
+        for (var server :
+                List.of(
+                        List.of("TCP6-LISTEN:8080,reuseaddr,fork,backlog=128", ""),
+                        List.of("UDP6-RECVFROM:8053,fork", "read line; "))) {
+            Exec.must(
+                    paths.netns(pod)
+                            .enter(
+                                    List.of(
+                                            "sh",
+                                            "-c",
+                                            "setsid socat \"$0\" \"$1\" </dev/null >/dev/null 2>&1 &",
+                                            server.getFirst(),
+                                            answer.formatted(server.getLast()))),
+                    "");
+        }
+    }
+
+    void remove(LabTopology.Pod pod) {
+        try {
+            chain(pod).del(sandbox(pod));
+        } catch (IOException failed) {
+            throw new LabException(
+                    "CNI did not release %s: %s".formatted(pod.name(), failed.getMessage()),
+                    failed);
+        }
+        LabNetwork.end(List.of(paths.netns(pod.name())));
+    }
+
+    /** Has a node forget which addresses its pods had. */
+    void forget(String node) {
+        Lab.delete(paths.addressLeases(node).resolve("selvedge.former"));
+    }
+
+    private CniChain chain(LabTopology.Pod pod) {
+        var conflist = conflist(pod.node());
+        if (conflist == null) {
+            throw new LabException(
+                    pod.node() + " has no conflist; look at " + paths.log(pod.node()));
+        }
+        return new CniChain(
+                conflist,
+                paths.plugins(pod.node()),
+                paths.cniResults(pod.node()),
+                paths.netns(pod.node()).command(List.of()));
+    }
+
+    private CniChain.Sandbox sandbox(LabTopology.Pod pod) {
+        var netns = paths.netns(pod.name());
+        return new CniChain.Sandbox(pod.name(), netns.name(), netns.path());
     }
 
     /** The address that CNI gave the pod, of IPv4 if it has one; empty before. */

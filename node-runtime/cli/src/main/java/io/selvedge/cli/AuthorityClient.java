@@ -65,7 +65,10 @@ final class AuthorityClient implements FabricApi {
     public Map<?, ?> ask(String question, SequencedMap<String, String> parameters)
             throws IOException {
         return api == null && enrolment == null
-                ? NodeSocket.ask(socket(), question, parameters)
+                ? NodeSocket.ask(
+                        question.equals("service") ? socket(parameters.get("from")) : socket(),
+                        question,
+                        parameters)
                 : get("/v1/" + question, parameters);
     }
 
@@ -84,6 +87,14 @@ final class AuthorityClient implements FabricApi {
                     ExitCode.USAGE, "--api and --enrolment go together: add the other one");
         }
         return NodeSocket.line(socket(), "GET " + target);
+    }
+
+    /** A node of a lab speaks for itself, also while it is cut off. */
+    private Path socket(@Nullable String of) {
+        var name = lab != null || node.path().isPresent() ? lab : LabSession.DEFAULT;
+        return name == null || of == null
+                ? socket()
+                : LabSession.socket(name, of).orElseGet(this::socket);
     }
 
     private Path socket() {

@@ -13,64 +13,106 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Collectors;
 
 /**
  * Runs the plugins of a configuration list, as the CNI specification 0.4.0 tells a runtime to: each
- * gets name, version, its own object and what the one before answered. Results are not kept.
+ * gets name, version, its own object and what the one before answered. Results are kept as libcni
+ * keeps them.
  *
  * @param conflist read anew for each call
+ * @param plugins the folder that has them
  * @param commands run on the node, such as behind {@code ip netns exec NODE}
  */
-public record CniChain(Path conflist, Commands commands) {
-    private static final String PLUGINS = "/usr/lib/cni";
+public record CniChain(Path conflist, Path plugins, Path results, Commands commands) {
+    /** Where Debian has the plugins. */
+    public static final Path DEBIAN = Path.of("/usr/lib/cni");
 
-    public CniChain(Path conflist, List<String> commandPrefix) {
-        this(conflist, new Commands(commandPrefix));
+    private static final String DEVICE = "eth0";
+
+    /**
+     * A pod of the namespace {@code default}, by the id of its sandbox and its network namespace.
+     */
+    public record Sandbox(String pod, String id, Path netns) {
+        private List<List<String>> arguments() {
+            return List.of(
+                    List.of("IgnoreUnknown", "1"),
+                    List.of("K8S_POD_NAMESPACE", "default"),
+                    List.of("K8S_POD_NAME", pod));
+        }
     }
 
-    /** Puts a container, by its network namespace, on the network. */
-    public CniResult add(String containerId, Path netns, String ifname) throws IOException {
-        Map<String, Object> result = null;
+    public CniChain(Path conflist, Path plugins, Path results, List<String> commandPrefix) {
+        this(conflist, plugins, results, new Commands(commandPrefix));
+    }
+
+    /** Puts a pod on the network. */
+    public CniResult add(Sandbox sandbox) throws IOException {
+        Map<String, Object> result = Map.of();
         var list = JSON.std.mapFrom(Files.readString(conflist));
-        for (var plugin : plugins(list)) {
-            result = JSON.std.mapFrom(run("ADD", list, plugin, result, containerId, netns, ifname));
+        for (var plugin : objects(list)) {
+            result = JSON.std.mapFrom(run("ADD", list, plugin, result, sandbox));
         }
+        Files.createDirectories(results);
+        Files.writeString(
+                cached(list, sandbox),
+                JSON.std.asString(
+                        Map.of(
+                                "kind",
+                                "cniCacheV1",
+                                "containerId",
+                                sandbox.id(),
+                                "cniArgs",
+                                sandbox.arguments(),
+                                "result",
+                                result)));
         return read(result);
     }
 
-    /** Takes it off again; a container that is not on the network is taken off already. */
-    public void del(String containerId, Path netns, String ifname) throws IOException {
+    /** Takes it off again; one that is not on the network is taken off already. */
+    public void del(Sandbox sandbox) throws IOException {
         var list = JSON.std.mapFrom(Files.readString(conflist));
-        for (var plugin : plugins(list).reversed()) {
-            run("DEL", list, plugin, null, containerId, netns, ifname);
+        for (var plugin : objects(list).reversed()) {
+            run("DEL", list, plugin, Map.of(), sandbox);
         }
+        Files.deleteIfExists(cached(list, sandbox));
+    }
+
+    private Path cached(Map<String, Object> list, Sandbox sandbox) {
+        return results.resolve(list.get("name") + "-" + sandbox.id() + "-" + DEVICE);
     }
 
     private String run(
             String verb,
             Map<String, Object> list,
             Map<?, ?> plugin,
-            @Nullable Map<String, Object> previous,
-            String containerId,
-            Path netns,
-            String ifname)
+            Map<String, Object> previous,
+            Sandbox sandbox)
             throws IOException {
         var config = new LinkedHashMap<String, Object>();
         plugin.forEach((key, value) -> config.put((String) key, value));
         config.put("cniVersion", list.get("cniVersion"));
         config.put("name", list.get("name"));
-        if (previous != null) {
+        if (!previous.isEmpty()) {
             config.put("prevResult", previous);
         }
         var environment =
                 Map.of(
-                        "CNI_COMMAND", verb,
-                        "CNI_CONTAINERID", containerId,
-                        "CNI_NETNS", netns.toString(),
-                        "CNI_IFNAME", ifname,
-                        "CNI_PATH", PLUGINS);
-        var command = List.of(PLUGINS + "/" + plugin.get("type"));
+                        "CNI_COMMAND",
+                        verb,
+                        "CNI_CONTAINERID",
+                        sandbox.id(),
+                        "CNI_NETNS",
+                        sandbox.netns().toString(),
+                        "CNI_IFNAME",
+                        DEVICE,
+                        "CNI_ARGS",
+                        sandbox.arguments().stream()
+                                .map(pair -> String.join("=", pair))
+                                .collect(Collectors.joining(";")),
+                        "CNI_PATH",
+                        plugins.toString());
+        var command = List.of(plugins + "/" + plugin.get("type"));
         var output = commands.attempt(environment, JSON.std.asString(config), command);
         if (output.exit() != 0) {
             throw commands.failed(command, output);
@@ -78,7 +120,7 @@ public record CniChain(Path conflist, Commands commands) {
         return output.stdout();
     }
 
-    private static List<Map<?, ?>> plugins(Map<String, Object> list) {
+    private static List<Map<?, ?>> objects(Map<String, Object> list) {
         var plugins = new ArrayList<Map<?, ?>>();
         if (list.get("plugins") instanceof List<?> objects) {
             objects.forEach(each -> plugins.add((Map<?, ?>) each));
@@ -86,9 +128,9 @@ public record CniChain(Path conflist, Commands commands) {
         return plugins;
     }
 
-    private static CniResult read(@Nullable Map<String, Object> result) {
+    private static CniResult read(Map<String, Object> result) {
         var addresses = new ArrayList<IpAddress>();
-        if (result != null && result.get("ips") instanceof List<?> ips) {
+        if (result.get("ips") instanceof List<?> ips) {
             for (Object ip : ips) {
                 var address = Objects.toString(((Map<?, ?>) ip).get("address"));
                 addresses.add(IpAddress.parse(address.substring(0, address.indexOf('/'))));

@@ -34,7 +34,9 @@ final class Demo {
                                 new ByRelay(),
                                 new TakeOver(),
                                 new PingMatrix(),
+                                new NearestFirst(),
                                 new WithoutCloud(cut),
+                                new PodComesBack(),
                                 new CloudBack()));
         if (session.hasKubernetes()) {
             steps.add(new NewCommunity());

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code selvedge demo}: the lab, eight steps, and a verdict. Needs root. */
+/** {@code selvedge demo}: the lab, its steps, and a verdict. Needs root. */
 @Command(
         name = "demo",
         description =

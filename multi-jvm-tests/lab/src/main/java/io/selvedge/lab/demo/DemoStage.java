@@ -16,6 +16,7 @@ final class DemoStage {
     private final Progress progress;
     private final List<Pinger> pinging = new ArrayList<>();
     private @Nullable Lab lab;
+    private NearestFirst.@Nullable Shown service;
     private long sent;
     private long lost;
 
@@ -40,6 +41,15 @@ final class DemoStage {
             throw new LabException("the lab is not up");
         }
         return lab;
+    }
+
+    void serve(NearestFirst.Shown shown) {
+        service = shown;
+    }
+
+    /** Null before one was shown. */
+    NearestFirst.@Nullable Shown service() {
+        return service;
     }
 
     NodePairs pairs() {

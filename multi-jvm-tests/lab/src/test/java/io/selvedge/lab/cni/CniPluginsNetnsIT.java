@@ -29,15 +29,25 @@ class CniPluginsNetnsIT {
         var conflist = CniContract.conflist(1400, "10.244.1.0/24", "fd44:0:0:1::/64");
         var planned = new Planned<>(conflist, new Reason("a test wants it", List.of()));
         var ipam = folder.resolve("ipam");
-        new CniDriver(folder, ipam).apply(new Diff<>(new TreeSet<>(), List.of(planned)));
+        var plugins = folder.resolve("plugins");
+        Files.createDirectory(plugins);
+        for (var plugin : List.of("bridge", "host-local", "portmap", "bandwidth")) {
+            Files.createSymbolicLink(plugins.resolve(plugin), CniChain.DEBIAN.resolve(plugin));
+        }
+        new CniDriver(folder, ipam, plugins).apply(new Diff<>(new TreeSet<>(), List.of(planned)));
 
         try (var node = NetworkNamespace.create("machine-cni");
                 var one = NetworkNamespace.create("machine-cni");
                 var two = NetworkNamespace.create("machine-cni")) {
             var chain =
-                    new CniChain(folder.resolve("10-selvedge.conflist"), node.commands().prefix());
-            var first = chain.add("one", one.path(), "eth0").addresses();
-            var second = chain.add("two", two.path(), "eth0").addresses();
+                    new CniChain(
+                            folder.resolve("10-selvedge.conflist"),
+                            plugins,
+                            folder.resolve("results"),
+                            node.commands().prefix());
+            var first = chain.add(new CniChain.Sandbox("one", "first-one", one.path())).addresses();
+            var second =
+                    chain.add(new CniChain.Sandbox("two", "first-two", two.path())).addresses();
 
             assertThat(first).containsExactly(address("10.244.1.2"), address("fd44:0:0:1::2"));
             assertThat(second).containsExactly(address("10.244.1.3"), address("fd44:0:0:1::3"));
@@ -45,13 +55,38 @@ class CniPluginsNetnsIT {
             assertThat(one.exec("ip link show eth0")).contains("mtu 1400");
             one.exec("ping -c 1 -W 5 " + Cidr.parse("10.244.1.0/24").gateway());
 
-            chain.del("one", one.path(), "eth0");
-            chain.del("one", one.path(), "eth0");
-            chain.del("two", two.path(), "eth0");
+            chain.del(new CniChain.Sandbox("one", "first-one", one.path()));
+            chain.del(new CniChain.Sandbox("one", "first-one", one.path()));
+            chain.del(new CniChain.Sandbox("two", "first-two", two.path()));
             assertThat(one.succeeds("ip link show eth0")).isFalse();
             try (var left = Files.list(ipam.resolve("selvedge"))) {
                 assertThat(left.map(file -> file.getFileName().toString()))
                         .noneMatch(name -> name.startsWith("10.") || name.startsWith("fd44"));
+            }
+
+            assertThat(chain.add(new CniChain.Sandbox("two", "second-two", two.path())).addresses())
+                    .as("S3: a pod that comes back has what it had")
+                    .isEqualTo(second);
+            Files.writeString(ipam.resolve("selvedge/10.244.1.2"), "another\r\neth0");
+            assertThat(chain.add(new CniChain.Sandbox("one", "second-one", one.path())).addresses())
+                    .as("or others, where that is taken")
+                    .hasSize(2)
+                    .doesNotContain(first.getFirst());
+
+            List<IpAddress> beforeTheBoot;
+            try (var gone = NetworkNamespace.create("machine-cni")) {
+                beforeTheBoot =
+                        chain.add(new CniChain.Sandbox("three", "first-three", gone.path()))
+                                .addresses();
+            }
+            try (var anew = NetworkNamespace.create("machine-cni")) {
+                assertThat(
+                                chain.add(
+                                                new CniChain.Sandbox(
+                                                        "three", "second-three", anew.path()))
+                                        .addresses())
+                        .as("also where nobody gave it back")
+                        .isEqualTo(beforeTheBoot);
             }
         }
     }

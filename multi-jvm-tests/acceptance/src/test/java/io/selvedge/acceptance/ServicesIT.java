@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.acceptance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.selvedge.lab.Cut;
+import io.selvedge.lab.ServiceCall;
+import io.selvedge.lab.ServiceManifest;
+import io.selvedge.node.status.OperationLedger;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * What applications feel of services, on real nodes: with the cloud, and then without (S1-S4, P4).
+ * Needs root.
+ */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class ServicesIT {
+    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final String TILL = "10.96.0.10";
+    private static final String DESK = "10.96.0.11";
+    private static final String APART = "10.96.0.12";
+
+    @TempDir private Path folder = Path.of("");
+
+    @SuppressWarnings("NullAway.Init") // by up(), before any test
+    private static LabUnderTest fabric;
+
+    @BeforeAll
+    static void up() {
+        fabric = LabUnderTest.up("services");
+        var lab = fabric.lab();
+        new ServiceManifest(
+                        "till",
+                        TILL,
+                        "selvedge.io/nearest: 'node,site,all'",
+                        "",
+                        List.of("edge2-a", "edge3-a", "cloud1-a"))
+                .apply(lab);
+        new ServiceManifest("desk", DESK, "", "", List.of("edge2-a")).apply(lab);
+        new ServiceManifest("apart", APART, "", "", List.of("edge3-a")).apply(lab);
+        fabric.calm();
+    }
+
+    @AfterAll
+    static void down() {
+        try (var ended = fabric) {
+            assertThat(ended.clearTextPackets()).as("packets outside ESP, ever").isZero();
+        }
+    }
+
+    @Test
+    @Order(1)
+    void eachGetsTheNearestThatItMayReachAndIsToldWhy() throws IOException, InterruptedException {
+        answers("edge1-a", TILL, "edge2-a");
+        answers("edge1", TILL, "edge2-a");
+        answers("edge2-a", TILL, "edge2-a");
+        answers("edge3-a", TILL, "edge3-a");
+        answers("cloud1", DESK, "edge2-a");
+        answers("edge4-a", APART, "edge3-a");
+        answers("edge1-a", APART, ServiceCall.REFUSED);
+
+        assertThat(selvedge(0, "service", "till", "--from", "edge1"))
+                .contains("goes to the nearest: those of this site")
+                .containsPattern("edge2-a +edge2 +\\S+ +chosen")
+                .containsPattern("edge3-a .* out-of-reach +its node shares no Community")
+                .containsPattern("cloud1-a .* (not-nearest|far)");
+        assertThat(
+                        selvedge(
+                                1,
+                                "service",
+                                "apart",
+                                "--from",
+                                fabric.lab().podAddress("edge1-a"),
+                                "-o",
+                                "json"))
+                .contains("\"refused\"");
+    }
+
+    @Test
+    @Order(2)
+    void aRestartWritesNothingAndWhatAnotherTakesIsPutBack() {
+        var node = fabric.lab().process("edge1");
+        node.kill();
+        answers("edge1-a", TILL, "edge2-a");
+        node.start();
+        fabric.awaitCalm();
+        assertThat(fabric.operations().get("edge1 services")).startsWith("0,");
+
+        fabric.run("edge1", "nft", "flush table inet selvedge-services");
+        answers("edge1-a", TILL, "edge2-a");
+        await().untilAsserted(() ->
+                assertThat(fabric.operations().get("edge1 services"))
+                        .contains(OperationLedger.DRIFT));
+    }
+
+    @Test
+    @Order(3)
+    void aDeadEndpointLosesItsTrafficWithinThreeSecondsOfTheProofAndGetsItBack() {
+        var before = fabric.run("edge1", "nft", "list map inet selvedge-services to_tcp4");
+        fabric.lab().cut(Cut.of("edge2", null));
+        await().atMost(SOON)
+                .until(() ->
+                        !Objects.requireNonNull(fabric.status("edge1").tunnel("edge2"))
+                                .health()
+                                .equals("carries"));
+        long proven = System.nanoTime();
+        await().atMost(SOON)
+                .until(() ->
+                        !fabric.run("edge1", "nft", "list map inet selvedge-services to_tcp4")
+                                .equals(before));
+        fabric.figure(
+                "a dead endpoint is left %.1f s after the proof (promise 3)"
+                        .formatted((System.nanoTime() - proven) / 1e9));
+        assertThat(call("edge1-a", TILL).answerers(5)).containsExactly("cloud1-a");
+        answers("edge1-a", DESK, ServiceCall.REFUSED);
+
+        fabric.calm();
+        answers("edge1-a", TILL, "edge2-a");
+    }
+
+    /** OpenYurt's issues 2809 and 2810. */
+    @Test
+    @Order(4)
+    void afterAnOfflineRebootClusterIpsLeadToPodsWhereverTheyAreNow() {
+        var lab = fabric.lab();
+        lab.cut(Cut.of("plant-a", null));
+        var address = lab.podAddress("edge2-a");
+        var kept = List.of(lab.podAddress("edge1-a"), lab.podAddress("edge1-b"));
+        Stream.of("edge1", "edge2").forEach(lab.mishaps()::switchOff);
+
+        long start = System.nanoTime();
+        lab.mishaps().switchOn("edge1", false);
+        lab.mishaps().switchOn("edge2", true);
+        answers("edge1-a", DESK, "edge2-a");
+        fabric.figure(
+                "a site's ClusterIP is right %.1f s after its power came back"
+                        .formatted((System.nanoTime() - start) / 1e9));
+
+        assertThat(lab.podAddress("edge2-a")).isNotEqualTo(address);
+        assertThat(List.of(lab.podAddress("edge1-a"), lab.podAddress("edge1-b"))).isEqualTo(kept);
+        answers("edge2-a", TILL, "edge2-a");
+        fabric.run("edge1", "ip", "route", "del", "default");
+        answers("edge1", TILL, "edge2-a");
+        fabric.run("edge1", "ip", "route", "add", "default", "via", "192.168.50.1");
+    }
+
+    @Test
+    @Order(5)
+    void aPodThatMovesInTheCutIsFollowedAndTheApiTakesOverWithoutAGap()
+            throws IOException, InterruptedException {
+        fabric.lab().mishaps().restart("edge2-a", "edge1", false);
+        fabric.look();
+        answers("edge2", DESK, "edge2-a");
+        answers("edge1-a", DESK, "edge2-a");
+
+        var call = call("edge1-a", DESK);
+        var heard = new ConcurrentSkipListSet<String>();
+        var done = new AtomicBoolean();
+        var caller =
+                Thread.ofPlatform()
+                        .start(() -> {
+                            while (!done.get()) {
+                                heard.add(call.once());
+                            }
+                        });
+        try {
+            fabric.calm();
+            assertThat(selvedge(0, "service", "desk", "--from", "edge1"))
+                    .contains(
+                            "its node says that it is ready, and the API does not yet",
+                            "its node runs no such pod");
+            new ServiceManifest("desk", DESK, "", "", List.of("edge2-a")).apply(fabric.lab());
+            await().atMost(SOON)
+                    .until(() ->
+                            !selvedge(0, "service", "desk", "--from", "edge1")
+                                    .contains("the API does not"));
+        } finally {
+            done.set(true);
+            caller.join();
+        }
+        assertThat(heard).containsExactly("edge2-a");
+    }
+
+    private static ServiceCall call(String from, String address) {
+        return new ServiceCall(fabric.lab().netns(from), address, 80);
+    }
+
+    /** Soon, and from then on. */
+    private static void answers(String from, String address, String pod) {
+        await(from + " calls " + address)
+                .atMost(SOON)
+                .untilAsserted(() -> assertThat(call(from, address).once()).isEqualTo(pod));
+        await(from + " calls " + address)
+                .atMost(SOON)
+                .untilAsserted(
+                        () -> assertThat(call(from, address).answerers(8)).containsExactly(pod));
+    }
+
+    private String selvedge(int code, String... command) throws IOException, InterruptedException {
+        var words = Stream.concat(Stream.of(command), Stream.of("--lab", fabric.lab().name()));
+        var forked = ForkedSelvedge.start(folder.resolve("said"), words.toArray(String[]::new));
+        assertThat(forked.process().waitFor()).as(forked.said()).isEqualTo(code);
+        return forked.said();
+    }
+}

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.lab;
+
+import io.selvedge.disk.AtomicFile;
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/**
+ * A Service over pods of a lab, with the EndpointSlice that a controller would write of them now.
+ *
+ * @param annotations and {@code spec} are more fields, as YAML in one line
+ */
+public record ServiceManifest(
+        String name, String clusterIp, String annotations, String spec, List<String> pods) {
+    public String text(Lab lab) {
+        var endpoints =
+                lab.topology().pods().stream()
+                        .filter(pod -> pods.contains(pod.name()))
+                        .map(pod ->
+                                "{ addresses: ['%s'], nodeName: %s, targetRef: { kind: Pod, name: %s } }"
+                                        .formatted(
+                                                lab.podAddress(pod.name()), pod.node(), pod.name()))
+                        .collect(Collectors.joining(", "));
+        return """
+        apiVersion: v1
+        kind: Service
+        metadata: { name: %1$s, namespace: default, annotations: { %2$s } }
+        spec: { clusterIP: '%3$s', ports: [{ port: 80, targetPort: 8080 }], %4$s }
+        ---
+        apiVersion: discovery.k8s.io/v1
+        kind: EndpointSlice
+        metadata: { name: %1$s-1, namespace: default, labels: { kubernetes.io/service-name: %1$s } }
+        addressType: %5$s
+        ports: [{ name: '', port: 8080 }]
+        endpoints: [%6$s]
+        """
+                .formatted(
+                        name,
+                        annotations,
+                        clusterIp,
+                        spec,
+                        clusterIp.contains(":") ? "IPv6" : "IPv4",
+                        endpoints);
+    }
+
+    /** Has the lab's API server know it, or else its folder; nobody is waited for. */
+    public void apply(Lab lab) {
+        if (lab.hasKubernetes()) {
+            Exec.must(lab.kubectl(List.of("apply", "-f", "-")), text(lab));
+            return;
+        }
+        try {
+            AtomicFile.write(lab.intentFolder().resolve("service-" + name + ".yaml"), text(lab));
+        } catch (IOException full) {
+            throw new LabException("cannot write the Service " + name, full);
+        }
+    }
+}
