@@ -26,6 +26,9 @@ address() { k get pod -n default "$1" -o 'jsonpath={.status.podIP}'; }
 answers() { on "$1" fping -q -r0 "$(address "$2")"; }
 ready() { on "$1" bash -c 'exec 3<>/dev/tcp/127.0.0.1/7950; printf "GET /healthz HTTP/1.1\r\n\r\n" >&3; grep -q "^HTTP.* 200" <&3'; }
 direct() { [[ "$(lab status)" != *relay* ]]; }
+service() { ./selvedge service till --lab roll --from edge1; }
+chosen() { service | grep -qE "^$1 .* chosen"; }
+container() { for pid in $(ip netns pids "selv-roll-$1"); do grep -qa "wait.selv-roll-$1" "/proc/$pid/cmdline" && grep -qP '^NSpid:.*\t1$' "/proc/$pid/status" && echo "$pid" && return; done; }
 writes() { grep -cE '"verb":"(create|update|patch|delete)"' $root/kubernetes/audit.log; }
 
 pingers=()
@@ -70,13 +73,28 @@ ping_from edge1-a edge2-a
 lab cut cloud1 >/dev/null; lab kill edge1 >/dev/null; await ready edge1; lab heal cloud1 >/dev/null
 none_lost
 
+step "a Service over pods of a site follows their readiness while no API hears of it"
+k label -n default pod edge2-a edge1-b till=yes >/dev/null
+k create -n default service clusterip till --clusterip=10.96.0.77 --tcp=80:8080 >/dev/null; k set selector -n default service till till=yes >/dev/null
+await chosen edge2-a; await chosen edge1-b
+[[ "$(service)" = *"by the runtime and the kubelet"* ]] || fail "$(service)"
+lab cut plant-a >/dev/null
+for _ in 1 2; do # the second time its kubelet waits before it starts it again
+  await chosen edge1-b; kill -KILL "$(await container edge1-b)"
+done
+await eval '! chosen edge1-b'; await chosen edge1-b
+lab heal plant-a >/dev/null
+
 step "a machine boots, and its pods wait for the filter"
+former="$(address edge2-a)"
 for pid in $(ip netns pids selv-roll-edge2); do kill -KILL "$pid" 2>/dev/null || true; done
 await eval '[ -z "$(ip netns pids selv-roll-edge2)" ]'
 on edge2 sh -c 'nft flush ruleset; ip link del cni0; ip link del selvedge0; ip route flush table all proto 83'
 on edge2 unshare --mount --pid --uts --fork --kill-child --mount-proc multi-jvm-tests/kubernetes/machine up $root \
   "$(grep -oP 'JAVA_HOME=\K[^"]+' $root/image/selvedge.json)" edge2 192.168.50.12 "$programs/kubelet" >/dev/null 2>&1 &
 await answers edge1-a edge2-a
+[ "$(address edge2-a)" = "$former" ] || fail "its pod has another address"
+await chosen edge2-a
 grep -q "failed (add).*/var/lib/selvedge/leases" $root/nodes/edge2/containerd.log || fail "no pod came before the agent"
 [[ "$(lab status)" = *"clear-text packets: 0"* ]] || fail "packets in clear"
 
