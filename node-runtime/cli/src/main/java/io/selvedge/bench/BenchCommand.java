@@ -16,6 +16,7 @@ import picocli.CommandLine.Command;
             RebootCommand.class,
             KubernetesCommand.class,
             FloodCommand.class,
+            ServicesCommand.class,
             JmhCommand.class
         },
         description = "Measure this build, alone or beside a former one.",

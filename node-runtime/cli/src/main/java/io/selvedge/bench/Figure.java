@@ -26,11 +26,15 @@ public record Figure(String name, String words, Unit unit, double value) {
         return new Figure(name, words, unit, other);
     }
 
-    /** As programs get it: whole bytes and pieces, and thousandths of all else. */
+    /**
+     * As programs get it: whole bytes and pieces, and no more digits of all else than mean
+     * something.
+     */
     Number rounded() {
         return switch (unit) {
             case BYTES, PIECES -> Math.round(value);
-            case MILLISECONDS, SECONDS, RATE -> Math.round(value * 1_000) / 1_000.0;
+            case MILLISECONDS, RATE -> Math.round(value * 1_000) / 1_000.0;
+            case SECONDS -> Math.round(value * 10_000) / 10_000.0;
         };
     }
 
@@ -39,7 +43,10 @@ public record Figure(String name, String words, Unit unit, double value) {
             case BYTES -> String.format(Locale.ROOT, "%.1f MiB", value / (1 << 20));
             case PIECES -> String.format(Locale.ROOT, "%.0f", value);
             case MILLISECONDS -> String.format(Locale.ROOT, "%.1f ms/s", value);
-            case SECONDS -> String.format(Locale.ROOT, "%.2f s", value);
+            case SECONDS ->
+                    value < 0.1
+                            ? String.format(Locale.ROOT, "%.1f ms", value * 1_000)
+                            : String.format(Locale.ROOT, "%.2f s", value);
             case RATE -> String.format(Locale.ROOT, "%.1f /s", value);
         };
     }

@@ -5,7 +5,6 @@ package io.selvedge.bench;
 import io.selvedge.bench.Figure.Unit;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.lab.Await;
-import io.selvedge.lab.Exec;
 import io.selvedge.lab.Interruptible;
 import io.selvedge.lab.Jvm;
 import io.selvedge.lab.Lab;
@@ -49,13 +48,7 @@ record FloodedConnector(Path manifests, int rate, Progress progress) implements 
     }
 
     private List<Figure> measure(Lab lab) throws IOException {
-        var connector =
-                new NetworkProcesses(
-                        Exec.must(
-                                        lab.netns("cloud1")
-                                                .command(List.of("readlink", "/proc/self/ns/net")),
-                                        "")
-                                .strip());
+        var connector = NetworkProcesses.of(lab.netns("cloud1"));
         double usual = changes(lab).get(CHANGES / 2);
         Await.pass(SETTLING);
         double idle = spent(connector);

@@ -2,7 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
+import io.selvedge.lab.Exec;
 import io.selvedge.lab.LabException;
+import io.selvedge.lab.Netns;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +19,11 @@ import java.util.List;
  */
 record NetworkProcesses(String network) {
     private static final Path PROC = Path.of("/proc");
+
+    static NetworkProcesses of(Netns netns) {
+        return new NetworkProcesses(
+                Exec.must(netns.command(List.of("readlink", "/proc/self/ns/net")), "").strip());
+    }
 
     List<ProcessFiles> all() {
         try (var folders = Files.newDirectoryStream(PROC, "[0-9]*")) {
