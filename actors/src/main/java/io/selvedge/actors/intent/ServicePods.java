@@ -69,9 +69,10 @@ final class ServicePods {
         return new ServiceIntent(service.spec().reachedBy(addresses, ports), pods);
     }
 
+    /** Who lacks a named port stands in a slice without it. */
     private static SortedMap<String, Integer> targets(OfEndpoints slice, Collection<Port> ports) {
         var others = new TreeMap<String, Integer>();
-        for (var port : slice.ports().isEmpty() ? List.<Port>of() : ports) {
+        for (var port : ports) {
             int target = slice.ports().getOrDefault(port.name(), 0);
             if (target != port.targetPort()) {
                 others.put(port.name(), target);

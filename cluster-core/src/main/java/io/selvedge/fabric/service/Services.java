@@ -84,12 +84,15 @@ public final class Services {
                 shelf.remove(at);
             }
             if (spec != null && !spec.equals(ServiceSpec.gone(spec.namespace(), spec.name()))) {
+                // One that names no node may be on any.
                 long nodes =
-                        bits(
-                                spec.pods().stream()
-                                        .map(ServiceSpec.Pod::node)
-                                        .filter(Objects::nonNull)
-                                        .toList());
+                        spec.pods().stream().anyMatch(pod -> pod.node() == null)
+                                ? -1
+                                : bits(
+                                        spec.pods().stream()
+                                                .map(ServiceSpec.Pod::node)
+                                                .filter(Objects::nonNull)
+                                                .toList());
                 shelf.add(
                         at,
                         new Part(

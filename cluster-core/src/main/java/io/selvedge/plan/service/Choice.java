@@ -44,7 +44,10 @@ public final class Choice {
 
         /** Whether flows that stand may go on. */
         boolean lingers() {
-            return this == DRAINING || this == UNENCRYPTED || this == NOT_NEAREST;
+            return switch (this) {
+                case DRAINING, UNENCRYPTED, SHAKY, FAR, NOT_NEAREST -> true;
+                case CHOSEN, GONE, UNREADY, OUT_OF_REACH, NOT_LOCAL, DEAD -> false;
+            };
         }
     }
 
@@ -144,12 +147,6 @@ public final class Choice {
                         each -> each.traits().forZones().contains(around.own().zone()),
                         Verdict.NOT_NEAREST)) {
             rule = Rule.ZONE_HINTS;
-        }
-        if (ready.stream()
-                .anyMatch(each ->
-                        !each.traits().forZones().isEmpty()
-                                || !each.traits().forNodes().isEmpty())) {
-            preferQuick();
         }
     }
 

@@ -97,7 +97,7 @@ public final class PodTruth {
         var round = new Round(running, pods, unheard, millis, seconds);
         concerned.removeIf(service -> !round.tell(now.get(service)));
         seenAt = round.seen;
-        var entries = fitting(round.entries);
+        var entries = fitting(round.entries, round.echoes);
         said = new LocalPods(entries, unheard && !entries.isEmpty());
         return said;
     }
@@ -133,13 +133,15 @@ public final class PodTruth {
         return service.substring(0, Math.max(0, service.indexOf('/')));
     }
 
-    /** Where not all fit, what claims nothing goes first. */
-    private static SortedSet<Entry> fitting(SortedSet<Entry> all) {
+    /** Where not all fit, what claims nothing is left out first, and then what the API says too. */
+    private static SortedSet<Entry> fitting(SortedSet<Entry> all, Set<Entry> echoes) {
         var fitting = new TreeSet<Entry>();
         int bytes = 0;
         for (var entry :
                 all.stream()
-                        .sorted(Comparator.comparing(each -> each.claim() == Claim.RUNNING))
+                        .sorted(
+                                Comparator.comparing((Entry each) -> each.claim() == Claim.RUNNING)
+                                        .thenComparing(echoes::contains))
                         .toList()) {
             bytes += entry.service().length() + entry.pod().length() + ENTRY_BYTES;
             if (bytes <= BYTES_MAX) {
@@ -152,6 +154,7 @@ public final class PodTruth {
     /** One look at all services that concern the node. */
     private final class Round {
         private final SortedSet<Entry> entries = new TreeSet<>(Entry.BY_POD);
+        private final Set<Entry> echoes = new TreeSet<>(Entry.BY_POD);
         private final Map<Entry, Entry> formers = new TreeMap<>(Entry.BY_POD);
         private final Map<Entry, Long> seen = new TreeMap<>(Entry.BY_POD);
         private final List<RunningPod> running;
@@ -221,6 +224,9 @@ public final class PodTruth {
                             .map(each -> each.traits().condition())
                             .findFirst()
                             .orElse(null);
+            if (api == Condition.READY) {
+                echoes.add(fresh);
+            }
             boolean unanswered = basis.equals(service.version());
             boolean vouched = before.claim() == Claim.READY && (unanswered || unheard);
             var readiness =

@@ -57,7 +57,7 @@ public final class Surroundings {
     public enum Way {
         HERE,
         TUNNEL,
-        /** To a host's address outside the fabric, in clear. */
+        /** To what is no node of the fabric, in clear. */
         UNDERLAY,
         /** The filter lets none pass. */
         NONE
@@ -138,15 +138,16 @@ public final class Surroundings {
             return new Route(
                     Way.TUNNEL, address, link(node != null ? node : view.podsIn(address.asCidr())));
         }
-        if (isOfPods(address)) {
+        if (isOfOverlay(address) || !address.isOfUseToOthers()) {
             return new Route(Way.NONE, address, PeerLink.SOUND);
         }
         if (self().equals(node)) {
             return new Route(Way.HERE, address, PeerLink.SOUND);
         }
         var gateway = gateway(node, address);
+        // A node's own address may be anybody's on this LAN.
         return gateway == null
-                ? new Route(Way.UNDERLAY, address, PeerLink.SOUND)
+                ? new Route(node == null ? Way.UNDERLAY : Way.NONE, address, PeerLink.SOUND)
                 : new Route(Way.TUNNEL, gateway, link(node));
     }
 
@@ -168,9 +169,13 @@ public final class Surroundings {
                 || holds(plan.cloud().hosts().far(), address);
     }
 
-    private boolean isOfPods(IpAddress address) {
+    /** No host has such an address: an endpoint there would lead pods to the fabric's own ports. */
+    private boolean isOfOverlay(IpAddress address) {
         var settings = view.settings();
-        return settings != null && holds(settings.payload().clusterCidrs(), address);
+        return settings != null
+                && (holds(settings.payload().clusterCidrs(), address)
+                        || holds(ground.ranges(), address)
+                        || settings.payload().fabricCidr().contains(address));
     }
 
     /** What is no peer lies behind the connector. The farther of both ends' words counts. */

@@ -8,6 +8,7 @@ import static io.selvedge.plan.service.ServedPlant.pod;
 import static io.selvedge.plan.service.ServedPlant.till;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.fabric.gossip.Statements;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Links;
 import io.selvedge.model.LocalPods.Claim;
@@ -61,6 +62,7 @@ class ChoiceTest {
 
     @Test
     void hintsCountAsTheKepSays() {
+        plant.link(0, State.SOUND, 5);
         assertThat(
                         verdicts(
                                 till(
@@ -175,6 +177,21 @@ class ChoiceTest {
                                         Frontend.Protocol.UDP,
                                         5353),
                                 new Frontend.Backend(IpAddress.parse("192.168.0.1"), 5353)));
+    }
+
+    @Test
+    void neitherAStrangersHostNorTheFabricsOwnAddressesAreEndpoints() {
+        assertThat(verdicts(till(new Pod(node(3), "host", IpAddress.parse("192.168.0.3"), null))))
+                .endsWith("OUT_OF_REACH");
+        for (var address :
+                List.of(
+                        Statements.grant(1).fabricAddress(),
+                        IpAddress.parse("10.96.0.9"),
+                        IpAddress.parse("127.0.0.1"))) {
+            var service = till(new Pod(node(1), "host", address, null));
+            assertThat(verdicts(service)).endsWith("OUT_OF_REACH");
+            assertThat(plant.planner(service).hostPorts()).isEmpty();
+        }
     }
 
     @Test

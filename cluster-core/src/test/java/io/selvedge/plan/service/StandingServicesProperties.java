@@ -97,7 +97,13 @@ class StandingServicesProperties {
                                                                     IpAddress.parse(
                                                                             "192.168.0." + each),
                                                                     null)
-                                                            : ServedPlant.pod(each))
+                                                            : ServedPlant.pod(each)
+                                                                    .on(
+                                                                            random.nextInt(4) == 0
+                                                                                    ? null
+                                                                                    : Statements
+                                                                                            .node(
+                                                                                                    each)))
                                             .toList()));
         }
     }

@@ -100,7 +100,10 @@ final class ServiceManifests {
         var field = annotations == null ? null : annotations.find(NEAREST);
         var steps = new ArrayList<Nearness>();
         if (field != null) {
-            for (var word : field.text().split(",", -1)) {
+            for (var word :
+                    Stream.of(field.text().split(",", -1))
+                            .filter(each -> !each.isBlank())
+                            .toList()) {
                 steps.add(
                         Stream.of(Nearness.values())
                                 .filter(step ->

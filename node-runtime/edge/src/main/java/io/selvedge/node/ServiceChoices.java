@@ -239,7 +239,7 @@ final class ServiceChoices {
             case NOT_LOCAL -> "the traffic policy is Local";
             case DEAD -> "no packet passes to its node: see 'selvedge why-not'";
             case DRAINING -> "it is ending, and others are ready";
-            case UNENCRYPTED -> "no tunnel leads to its host, and to others one does";
+            case UNENCRYPTED -> "it lies outside the fabric, and others do not";
             case SHAKY -> "the way to its node loses packets, or has only just come back";
             case FAR ->
                     "a round trip takes up to %d ms, and to others less than half of it"

@@ -81,7 +81,9 @@ final class CriRuntime {
                     Stream.concat(Stream.of(network), network.messages(2).stream())
                             .flatMap(ip -> Sandboxes.address(ip.text(1)))
                             .toList();
-            addresses.put(id, known);
+            if (!known.isEmpty()) { // It may be in the middle of getting them.
+                addresses.put(id, known);
+            }
         }
         return known;
     }

@@ -31,6 +31,7 @@ public final class HostPods implements PodSource {
     private final List<CriRuntime> runtimes;
     private final List<Path> kubelets;
     private final CniResults results;
+    private @Nullable CriRuntime believed;
 
     /**
      * @param leases where host-local keeps the addresses of our network
@@ -52,7 +53,11 @@ public final class HostPods implements PodSource {
         for (var runtime : runtimes) {
             var said = Files.exists(runtime.socket()) ? attempt(runtime::read) : null;
             if (said != null && knows(said, holders)) {
+                believed = runtime;
                 return improved("the runtime", said);
+            }
+            if (said == null && runtime.equals(believed)) {
+                return null; // It restarts, and no other knows as much.
             }
         }
         var said = attempt(results::read);

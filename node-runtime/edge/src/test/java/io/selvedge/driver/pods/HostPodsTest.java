@@ -115,6 +115,21 @@ class HostPodsTest {
     }
 
     @Test
+    void aRuntimeIsAskedAgainForAddressesThatItHadYetToGiveAndWaitedForWhenItFails()
+            throws IOException {
+        listen("cri");
+        result("lo");
+        var pods = pods();
+        var whole = Objects.requireNonNull(answers.put("PodSandboxStatus", message(1, message())));
+        assertThat(Objects.requireNonNull(pods.read()).pods().getFirst().addresses()).isEmpty();
+        answers.put("PodSandboxStatus", whole);
+        assertThat(Objects.requireNonNull(pods.read()).pods().getFirst().addresses())
+                .containsExactly(ADDRESS);
+        answers.clear();
+        assertThat(pods.read()).isNull();
+    }
+
+    @Test
     void aResultWhoseCableIsGoneIsOfAFormerBoot() throws IOException {
         result("veth-gone");
         Files.writeString(folder.resolve("results/selvedge-s2-eth0"), "{\"containerId\":");

@@ -221,7 +221,12 @@ record ServiceRules(
         for (var hook : List.of("forward", "output")) {
             chains.put(
                     "refuse_" + hook,
-                    lines(List.of(hook("filter", hook, -10)), each("IP daddr RANGES goto refuse")));
+                    lines(
+                            List.of(hook("filter", hook, -10)),
+                            // A stray segment is not translated; a reset for it would end its
+                            // connection.
+                            each("IP daddr RANGES meta l4proto tcp ct state invalid drop"),
+                            each("IP daddr RANGES goto refuse")));
         }
         chains.put(
                 "refuse_input",

@@ -182,6 +182,33 @@ class ServiceTableNetnsIT extends ServiceTableContract {
     }
 
     @Test
+    void aSegmentOfNoConnectionIsNotAnsweredByAReset() throws IOException {
+        hold(tcp(VIP, "10.244.2.10"));
+        host.pod.exec(
+                "nft -f -",
+                "table ip seen { chain in { type filter hook prerouting priority raw; tcp flags & rst == rst counter; }; }\n");
+        host.node.exec("sysctl -q -w net.netfilter.nf_conntrack_tcp_loose=0");
+        var ack =
+                ByteBuffer.allocate(20)
+                        .putShort((short) 5000)
+                        .putShort((short) 80)
+                        .putLong(1)
+                        .putInt(0x5010ffff);
+        long sum =
+                0x0af4 + 0x010a + 0x0a60 + 0x0005 + 6 + 20 + 5000 + 80 + 1 + 0x5010
+                        + 0xffff; // RFC 9293, 3.1
+        ack.putShort((short) ~(sum % 0xffff));
+        host.pod.exec(
+                "socat -u OPEN:%s IP4-SENDTO:%s:6"
+                        .formatted(Files.write(state.resolve("ack"), ack.array()), VIP));
+
+        assertThat(calls(host.pod, "10.96.9.9", 80, 1)).containsOnlyKeys(REFUSED);
+        assertThat(host.pod.exec("nft list table ip seen"))
+                .as("only the call's")
+                .contains("packets 1 ");
+    }
+
+    @Test
     void aUdpFlowEndsWithItsEndpointAlsoWithTheLastAndNotBefore() throws IOException {
         var first = udp("10.244.2.10");
         var draining =
