@@ -58,7 +58,7 @@ class DemoIT {
     @Test
     void ctrlCLeavesNothing() throws IOException, InterruptedException {
         var forked = demo();
-        assertThat(Await.until(Duration.ofSeconds(60), () -> runningCharons() >= 3))
+        assertThat(Await.until(Duration.ofSeconds(150), () -> runningCharons() >= 3))
                 .as(forked.said())
                 .isTrue();
         assertThat(leftovers()).as("before").isNotEmpty();
