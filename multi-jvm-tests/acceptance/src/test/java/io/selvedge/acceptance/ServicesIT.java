@@ -75,6 +75,9 @@ class ServicesIT {
         answers("edge4-a", APART, "edge3-a");
         answers("edge1-a", APART, ServiceCall.REFUSED);
 
+        // A pod's node is asked over the cluster plane, which comes after the tunnels.
+        await().atMost(Duration.ofMinutes(2))
+                .untilAsserted(() -> assertThat(fabric.membersUp()).containsEntry("cloud1", 5L));
         assertThat(selvedge(0, "service", "till", "--from", "edge1"))
                 .contains("goes to the nearest: those of this site")
                 .containsPattern("edge2-a +edge2 +\\S+ +chosen")
