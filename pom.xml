@@ -23,6 +23,7 @@
   <modules>
     <module>cluster-core</module>
     <module>actors</module>
+    <module>dns</module>
     <module>node-runtime</module>
     <module>multi-jvm-tests</module>
   </modules>
@@ -61,6 +62,7 @@
     <asm.version>9.10.1</asm.version>
     <!-- 8 has Jackson 3, beside the 2 that Akka has. -->
     <kubernetes-client.version>7.9.0</kubernetes-client.version>
+    <netty.version>4.2.21.Final</netty.version>
     <picocli.version>4.7.7</picocli.version>
     <slf4j.version>2.0.17</slf4j.version>
     <logback.version>1.5.32</logback.version>
@@ -71,6 +73,7 @@
     <!-- The newest that prints no words of its own into every run: 1.10 does. -->
     <jqwik.version>1.9.3</jqwik.version>
     <jazzer.version>0.30.0</jazzer.version>
+    <dnsjava.version>3.6.5</dnsjava.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
     <archunit.version>1.5.0</archunit.version>
@@ -95,6 +98,13 @@
         <groupId>com.typesafe.akka</groupId>
         <artifactId>akka-bom_2.13</artifactId>
         <version>${akka.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.netty</groupId>
+        <artifactId>netty-bom</artifactId>
+        <version>${netty.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -192,6 +202,16 @@
         <artifactId>simulator</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>io.selvedge</groupId>
+        <artifactId>dns</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dnsjava</groupId>
+        <artifactId>dnsjava</artifactId>
+        <version>${dnsjava.version}</version>
       </dependency>
       <dependency>
         <groupId>org.scala-lang</groupId>

@@ -17,6 +17,7 @@
 
   <dependencies>
     <dependency><groupId>io.selvedge</groupId><artifactId>cluster-core</artifactId></dependency>
+    <dependency><groupId>io.selvedge</groupId><artifactId>dns</artifactId></dependency>
     <dependency><groupId>io.selvedge</groupId><artifactId>jvici</artifactId></dependency>
     <dependency><groupId>com.typesafe.akka</groupId><artifactId>akka-actor-typed_2.13</artifactId></dependency>
     <dependency><groupId>com.typesafe.akka</groupId><artifactId>akka-slf4j_2.13</artifactId></dependency>

@@ -143,6 +143,7 @@ public record ServiceSpec(
      * @param externalLocal the same of a NodePort, for clients outside the cluster
      * @param unreadyServe {@code publishNotReadyAddresses}
      * @param externalName empty unless it is but another name
+     * @param global whether it has names in the zone {@code global}, too
      */
     public record Options(
             SortedMap<String, String> selector,
@@ -150,9 +151,10 @@ public record ServiceSpec(
             boolean internalLocal,
             boolean externalLocal,
             boolean unreadyServe,
-            String externalName) {
+            String externalName,
+            boolean global) {
         public static final Options PLAIN =
-                new Options(new TreeMap<>(), List.of(), false, false, false, "");
+                new Options(new TreeMap<>(), List.of(), false, false, false, "", false);
 
         public Options {
             selector = Collections.unmodifiableSortedMap(new TreeMap<>(selector));

@@ -4,6 +4,7 @@ package io.selvedge.plan;
 
 import io.selvedge.fabric.trust.View.Believed;
 import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import java.util.ArrayList;
@@ -171,6 +172,12 @@ record NodeBaseline(
         var podCidrs = own.payload().podCidrs();
         if (!podCidrs.isEmpty()) {
             ip.add(new Planned<>(new IpResource.PodBridge(defaults.bridge(), podCidrs), why));
+        }
+        for (var server : podCidrs.isEmpty() ? List.<IpAddress>of() : defaults.nameServers()) {
+            ip.add(
+                    new Planned<>(
+                            new IpResource.Address(server, device),
+                            new Reason("pods ask for names here", List.of())));
         }
         var probed =
                 podCidrs.stream()

@@ -3,6 +3,7 @@
 package io.selvedge.plan;
 
 import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -23,6 +24,7 @@ import java.util.stream.Collectors;
  * @param ipv6 whether the machine's kernel has IPv6; else nothing of it is planned
  * @param inCloud whether it was enrolled as another than an edge: when its grant ends, the pods of
  *     another CNI go on
+ * @param nameServers where its pods ask for names
  */
 public record NodeDefaults(
         String relayDevice,
@@ -34,7 +36,12 @@ public record NodeDefaults(
         int clusterPort,
         int apiPort,
         boolean ipv6,
-        boolean inCloud) {
+        boolean inCloud,
+        List<IpAddress> nameServers) {
+    public NodeDefaults {
+        nameServers = List.copyOf(nameServers);
+    }
+
     /** The devices that userspace ESP makes, numbered as its daemons start: the relay's first. */
     public static final String RELAY_DEVICE = "ipsec0";
 
@@ -123,6 +130,7 @@ public record NodeDefaults(
                 clusterPort,
                 apiPort,
                 ipv6,
-                inCloud);
+                inCloud,
+                nameServers);
     }
 }

@@ -53,7 +53,8 @@ final class ServiceCodec {
                         .setInternalLocal(options.internalLocal())
                         .setExternalLocal(options.externalLocal())
                         .setUnreadyServe(options.unreadyServe())
-                        .setExternalName(options.externalName());
+                        .setExternalName(options.externalName())
+                        .setGlobal(options.global());
         service.ports().forEach(port -> proto.addPorts(port(port)));
         service.pods().forEach(pod -> proto.addPods(pod(pod)));
         options.selector().forEach((label, value) -> proto.addSelector(label).addSelector(value));
@@ -101,7 +102,8 @@ final class ServiceCodec {
                 proto.getInternalLocal(),
                 proto.getExternalLocal(),
                 proto.getUnreadyServe(),
-                WireFields.text("service.external_name", proto.getExternalName()));
+                WireFields.text("service.external_name", proto.getExternalName()),
+                proto.getGlobal());
     }
 
     private static ServicePortProto port(Port port) {

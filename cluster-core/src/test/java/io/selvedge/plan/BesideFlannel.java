@@ -30,7 +30,17 @@ public final class BesideFlannel {
 
     public static final NodeDefaults DEFAULTS =
             new NodeDefaults(
-                    "ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 0, true, true);
+                    "ipsec0",
+                    "ipsec1",
+                    "selvedge0",
+                    "cni0",
+                    7946,
+                    7948,
+                    2551,
+                    0,
+                    true,
+                    true,
+                    List.of());
 
     /** The cloud agent's. */
     public static final HostNetwork HOST =

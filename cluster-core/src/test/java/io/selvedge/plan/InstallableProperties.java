@@ -41,7 +41,17 @@ class InstallableProperties {
 
     private static final NodeDefaults WITHOUT_IPV6 =
             new NodeDefaults(
-                    "ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 0, false, false);
+                    "ipsec0",
+                    "ipsec1",
+                    "selvedge0",
+                    "cni0",
+                    7946,
+                    7948,
+                    2551,
+                    0,
+                    false,
+                    false,
+                    List.of());
 
     /** By node, from which cluster CIDRs it has pods. */
     @Provide

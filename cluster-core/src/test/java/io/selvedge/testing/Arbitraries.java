@@ -235,7 +235,8 @@ public final class Arbitraries {
                                 flags,
                                 flags,
                                 flags,
-                                texts())
+                                texts(),
+                                flags)
                         .as(ServiceSpec.Options::new);
         return Combinators.combine(
                         names(),

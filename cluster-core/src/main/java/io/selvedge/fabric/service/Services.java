@@ -3,6 +3,7 @@
 package io.selvedge.fabric.service;
 
 import io.selvedge.model.Bytes;
+import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
 import io.selvedge.model.ServiceParts;
@@ -11,6 +12,7 @@ import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
 import io.selvedge.wire.MalformedRecord;
 import io.selvedge.wire.RecordCodec;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -21,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -50,8 +53,10 @@ public final class Services {
 
     /**
      * @param nodes a bit for each node that has a pod of it, which many nodes share
+     * @param addresses some bits for each address that has one of its names
      */
-    private record Part(String name, Bytes payload, long epoch, long sequence, long nodes) {
+    private record Part(
+            String name, Bytes payload, long epoch, long sequence, long nodes, long addresses) {
         ServiceSpec spec() {
             try {
                 return (ServiceSpec)
@@ -60,6 +65,12 @@ public final class Services {
             } catch (MalformedRecord never) {
                 throw new IllegalStateException("written here, and cannot be read", never);
             }
+        }
+
+        /** Without reading it: the bits of many addresses are those of any. */
+        boolean mentions(IpAddress address) {
+            return new String(payload.toArray(), StandardCharsets.ISO_8859_1)
+                    .contains(new String(address.bytes().toArray(), StandardCharsets.ISO_8859_1));
         }
 
         boolean isFirst() {
@@ -100,7 +111,8 @@ public final class Services {
                                 RecordCodec.payload(spec),
                                 version.epoch(),
                                 version.sequence(),
-                                nodes));
+                                nodes,
+                                addressBits(spec)));
             }
             return this;
         }
@@ -164,6 +176,32 @@ public final class Services {
         return names;
     }
 
+    /** Those that have this ClusterIP or, being headless, list a pod there; and some others. */
+    public SortedSet<String> perhapsAt(IpAddress address) {
+        long bits = addressBits(address);
+        var names = new TreeSet<String>();
+        for (var shelf : shelves) {
+            for (var part : shelf) {
+                if ((part.addresses() & bits) == bits && part.mentions(address)) {
+                    names.add(ServiceParts.serviceOf(part.name()));
+                }
+            }
+        }
+        return names;
+    }
+
+    /** Whether there is any in a namespace. */
+    public boolean hasNamespace(String namespace) {
+        var prefix = namespace + "/";
+        for (var shelf : shelves) {
+            int at = from(shelf, prefix);
+            if (at < shelf.size() && shelf.get(at).name().startsWith(prefix)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** Those of which something else is believed than before. */
     @SuppressWarnings("ReferenceEquality") // a shortcut
     public Set<String> changedSince(Services before) {
@@ -196,7 +234,7 @@ public final class Services {
         int at =
                 Collections.binarySearch(
                         shelf,
-                        new Part(name, Bytes.EMPTY, 0, 0, 0),
+                        new Part(name, Bytes.EMPTY, 0, 0, 0, 0),
                         Comparator.comparing(Part::name));
         return at < 0 ? -at - 1 : at;
     }
@@ -207,5 +245,28 @@ public final class Services {
             bits |= 1L << (node.uid().hashCode() & (Long.SIZE - 1));
         }
         return bits;
+    }
+
+    private static long addressBits(ServiceSpec spec) {
+        var addresses =
+                spec.clusterIps().isEmpty()
+                        ? spec.pods().stream()
+                                .map(ServiceSpec.Pod::address)
+                                .filter(Objects::nonNull)
+                                .toList()
+                        : spec.clusterIps();
+        return addresses.stream()
+                .mapToLong(Services::addressBits)
+                .reduce(0, (some, more) -> some | more);
+    }
+
+    /** Four of 64, as in a Bloom filter. */
+    private static long addressBits(IpAddress address) {
+        long hash = 0;
+        for (byte each : address.bytes().toArray()) {
+            hash = (hash + each) * 0x9e3779b97f4a7c15L;
+            hash ^= hash >>> 32;
+        }
+        return 1L << hash | 1L << (hash >>> 6) | 1L << (hash >>> 12) | 1L << (hash >>> 18);
     }
 }

@@ -23,6 +23,10 @@ import org.jspecify.annotations.Nullable;
  */
 public record ServiceGround(
         SortedSet<Cidr> ranges, SortedSet<Cidr> pods, SortedSet<String> tunnels, String bridge) {
+    /** Of a node whose pods are another CNI's. */
+    static final ServiceGround FOREIGN =
+            new ServiceGround(new TreeSet<>(), new TreeSet<>(), new TreeSet<>(), "");
+
     public ServiceGround {
         ranges = Collections.unmodifiableSortedSet(Cidr.merged(ranges));
         pods = Collections.unmodifiableSortedSet(new TreeSet<>(pods));

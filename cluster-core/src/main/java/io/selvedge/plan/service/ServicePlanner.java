@@ -40,6 +40,18 @@ public final class ServicePlanner {
         return spec;
     }
 
+    /**
+     * All endpoints, in the order in which a name lists them.
+     *
+     * @param nearest whether the near ones come first also where the service does not ask for it
+     */
+    public List<Listed> listed(boolean nearest) {
+        return candidates.stream()
+                .map(each -> Listed.of(each, spec, nearest, around))
+                .sorted(Listed.ORDER)
+                .toList();
+    }
+
     /** None for a headless service, and none of a family that the node's pods lack. */
     public List<Chosen> choices() {
         var all = new ArrayList<Chosen>();

@@ -3,6 +3,7 @@
 package io.selvedge.plan.service;
 
 import io.selvedge.fabric.service.Services;
+import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalPods;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.service.Frontend.Backend;
@@ -67,6 +68,18 @@ public final class StandingServices {
                         believed.spec(),
                         claims.getOrDefault(service, Collections.emptySortedMap()),
                         around);
+    }
+
+    /** Those of which some node says that a pod is at an address. */
+    public SortedSet<String> claimedAt(IpAddress address) {
+        var node = around.view().podsIn(address.asCidr());
+        var names = new TreeSet<String>();
+        for (var entry : (node == null ? LocalPods.NONE : around.view().pods(node)).entries()) {
+            if (entry.address().equals(address)) {
+                names.add(entry.service());
+            }
+        }
+        return names;
     }
 
     public Surroundings around() {

@@ -91,6 +91,15 @@ public final class Surroundings {
                 former != null && former.plan == plan ? former.reached : reached(plan, ground));
     }
 
+    /** The same, and also where another's proxy serves: names are answered there, too. */
+    static @Nullable Surroundings ofNames(View view, Plan plan, Map<Subject, PeerLink> links) {
+        var grant = view.grant(plan.self());
+        return grant == null || !plan.cni().isEmpty()
+                ? of(view, plan, links, null)
+                : new Surroundings(
+                        view, plan, grant.payload(), ServiceGround.FOREIGN, links, new TreeSet<>());
+    }
+
     /** What the filter lets own pods talk to. */
     private static NavigableSet<Cidr> reached(Plan plan, ServiceGround ground) {
         var reached = new TreeSet<Cidr>();
@@ -134,7 +143,7 @@ public final class Surroundings {
         if (isOwnPod(address)) {
             return new Route(Way.HERE, address, PeerLink.SOUND);
         }
-        if (isReached(address)) {
+        if (isReached(address) || ground.pods().isEmpty()) {
             return new Route(
                     Way.TUNNEL, address, link(node != null ? node : view.podsIn(address.asCidr())));
         }

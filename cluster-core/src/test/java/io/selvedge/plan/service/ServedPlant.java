@@ -32,20 +32,30 @@ import java.util.TreeSet;
  * What node 1 knows. Node 0 is the cloud; 2 shares its site, 16 its zone, 17 its region, and 18
  * nothing but its Community; 3 is on its site, and a stranger.
  */
-final class ServedPlant {
+public final class ServedPlant {
     static final String TILL = "shop/till";
     static final List<Integer> NODES = List.of(0, 1, 2, 3, 16, 17, 18);
 
     private static final NodeDefaults DEFAULTS =
             new NodeDefaults(
-                    "ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 0, true, false);
+                    "ipsec0",
+                    "ipsec1",
+                    "selvedge0",
+                    "cni0",
+                    7946,
+                    7948,
+                    2551,
+                    0,
+                    true,
+                    false,
+                    List.of());
 
     final Map<Subject, PeerLink> links = new HashMap<>();
     Services services = Services.NONE;
     View view;
     private long sequence;
 
-    ServedPlant() {
+    public ServedPlant() {
         var said =
                 new ArrayList<>(
                         List.of(
@@ -100,25 +110,25 @@ final class ServedPlant {
         view = view.update(Map.of(scope, held));
     }
 
-    void claims(int number, LocalPods.Entry... entries) {
+    public void claims(int number, LocalPods.Entry... entries) {
         says(number, new LocalPods(new TreeSet<>(List.of(entries)), false));
     }
 
-    static LocalPods.Entry entry(String pod, String address, LocalPods.Claim claim) {
+    public static LocalPods.Entry entry(String pod, String address, LocalPods.Claim claim) {
         return new LocalPods.Entry(
                 TILL, pod, IpAddress.parse(address), claim, new Version(1, 1), 0);
     }
 
-    void link(int number, PeerLink.State state, int distance) {
+    public void link(int number, PeerLink.State state, int distance) {
         links.put(node(number), new PeerLink(state, distance, 0));
     }
 
     /** The pod {@code till-N} on node N. */
-    static Pod pod(int number) {
+    public static Pod pod(int number) {
         return pod(number, ServiceSpec.Traits.PLAIN);
     }
 
-    static Pod pod(int number, ServiceSpec.Traits traits) {
+    public static Pod pod(int number, ServiceSpec.Traits traits) {
         return new Pod(
                 node(number),
                 "till-" + number,
@@ -126,11 +136,11 @@ final class ServedPlant {
                 traits);
     }
 
-    static ServiceSpec till(Pod... pods) {
+    public static ServiceSpec till(Pod... pods) {
         return service("till", 5, List.of(), false, List.of(pods));
     }
 
-    static ServiceSpec service(
+    public static ServiceSpec service(
             String name,
             int address,
             List<ServiceSpec.Nearness> nearness,
@@ -147,11 +157,21 @@ final class ServedPlant {
                         : ServiceSpec.Distribution.NEAREST,
                 new TreeSet<>(pods),
                 new ServiceSpec.Options(
-                        new TreeMap<>(Map.of("app", name)), nearness, local, local, false, ""));
+                        new TreeMap<>(Map.of("app", name)),
+                        nearness,
+                        local,
+                        local,
+                        false,
+                        "",
+                        false));
     }
 
-    void has(ServiceSpec service) {
+    public void has(ServiceSpec service) {
         services = services.change().put(service.id(), service, new Version(1, ++sequence)).done();
+    }
+
+    public ServiceFacts facts() {
+        return new ServiceFacts(services, view, Planner.plan(node(1), view, DEFAULTS), links);
     }
 
     Surroundings around() {

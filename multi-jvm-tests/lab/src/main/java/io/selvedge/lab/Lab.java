@@ -307,6 +307,17 @@ public final class Lab {
         return LabKubernetes.of(paths, fabric).kubectl(arguments);
     }
 
+    /** By which one who may do everything asks its API server from any of its machines. */
+    public Path kubeconfig() throws IOException {
+        var own = Files.readString(paths.kubernetes().resolve("admin.kubeconfig"));
+        return Files.writeString(
+                paths.kubernetes().resolve("afar.kubeconfig"),
+                own.replace(
+                        "server: \"https://127.0.0.1",
+                        "tls-server-name: localhost, server: \"https://"
+                                + machine(fabric.authority()).address()));
+    }
+
     public boolean hasKubernetes() {
         return Files.exists(paths.kubernetes());
     }

@@ -26,12 +26,14 @@ final class LabKubernetes {
 
     private final ControlPlaneCommands commands;
     private final Netns netns;
+    private final Path ranges;
 
     private LabKubernetes(LabPaths paths, String node) {
         this.commands =
                 new ControlPlaneCommands(
                         programs(), new ClusterFolder(paths.kubernetes(), PORT), ETCD_PORT);
         this.netns = paths.netns(node);
+        this.ranges = paths.kubernetes().resolve("service-cidrs");
     }
 
     /** That of a lab which was built with one. */
@@ -50,6 +52,10 @@ final class LabKubernetes {
         try {
             ClusterFolder.create(paths.kubernetes(), PORT);
             var kubernetes = new LabKubernetes(paths, node);
+            var ranges = FolderEnroller.intent(paths).fabric().serviceCidrs();
+            if (!ranges.isEmpty() && ranges.first().isV6() != ranges.last().isV6()) {
+                Files.writeString(kubernetes.ranges, ranges.first() + "," + ranges.last());
+            }
             kubernetes.start();
             kubernetes.fill(paths);
         } catch (IOException failed) {
@@ -62,6 +68,9 @@ final class LabKubernetes {
         start(commands.etcd());
         var server = commands.apiServer();
         server.add("--bind-address=0.0.0.0"); // of the lab's own network, for its kubelets
+        if (Files.exists(ranges)) {
+            server.add("--service-cluster-ip-range=" + Files.readString(ranges));
+        }
         start(server);
     }
 

@@ -172,7 +172,10 @@ final class LabNetwork {
         if (!left.isEmpty()) {
             throw new LabException("these processes of the lab do not end: " + left);
         }
-        namespaces.forEach(one -> Exec.run(List.of("ip", "netns", "del", one.name()), ""));
+        for (var one : namespaces) {
+            var _ = one.etc().toFile().delete();
+            Exec.run(List.of("ip", "netns", "del", one.name()), "");
+        }
     }
 
     private static List<Long> kill(List<Netns> namespaces) {

@@ -138,6 +138,16 @@ record LabPaths(Path base, String lab) {
         return data(node).resolve("node.sock");
     }
 
+    /** Names the node's upstreams; it has none until somebody writes it. */
+    Path resolvConf(String node) {
+        return node(node).resolve("resolv.conf");
+    }
+
+    /** What pods have in place of the machine's files in /etc. */
+    Path podsEtc() {
+        return root().resolve("etc");
+    }
+
     Path conflists(String node) {
         return node(node).resolve("cni/net.d");
     }

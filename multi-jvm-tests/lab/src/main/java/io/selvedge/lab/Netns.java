@@ -98,6 +98,11 @@ public record Netns(String name) {
         return Path.of("/run/netns", name);
     }
 
+    /** What lies here, ip-netns(8) lays over /etc for the commands that it runs. */
+    Path etc() {
+        return Path.of("/etc/netns", name);
+    }
+
     /** Whether this process lives in it. */
     boolean isOurs() {
         try {

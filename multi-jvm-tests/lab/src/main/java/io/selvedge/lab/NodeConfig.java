@@ -70,6 +70,7 @@ final class NodeConfig {
           cluster-port = 2551
           ipsec { backend = auto, charon = "/usr/sbin/charon-systemd" }
           cni { conf-dir = "%s", bridge = cni0, ipam-dir = "%s", probe-namespace = %s }
+                  dns.resolv-conf = "%s"
           %s
         %s}
         """
@@ -80,6 +81,7 @@ final class NodeConfig {
                         paths.conflists(node),
                         paths.addressLeases(node),
                         paths.netns(node + "-probe").name(),
+                        paths.resolvConf(node),
                         // This host's own runtime is no lab's.
                         intent == Intent.KUBELETS
                                 ? ""

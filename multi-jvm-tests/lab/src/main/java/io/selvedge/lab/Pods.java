@@ -17,6 +17,14 @@ import org.jspecify.annotations.Nullable;
  * 8080 and UDP 8053 with its name.
  */
 record Pods(LabPaths paths) {
+    /** As a kubelet writes it, on a host whose own search path is {@code lan}. */
+    private static final String RESOLV_CONF =
+"""
+search default.svc.cluster.local svc.cluster.local cluster.local lan
+nameserver 169.254.25.10
+options ndots:5
+""";
+
     /** The conflist that the node wrote, once it did: the first, as a runtime would take. */
     private @Nullable Path conflist(String node) {
         try (var files = Files.list(paths.conflists(node))) {
@@ -51,6 +59,11 @@ record Pods(LabPaths paths) {
         Exec.must("ip", "netns", "add", netns.name());
         netns.ip(List.of("link set lo up"));
         try {
+            Files.createDirectories(paths.podsEtc());
+            Files.writeString(paths.podsEtc().resolve("resolv.conf"), RESOLV_CONF);
+            Files.createDirectories(netns.etc().getParent());
+            Files.deleteIfExists(netns.etc());
+            Files.createSymbolicLink(netns.etc(), paths.podsEtc());
             chain(pod).add(sandbox(pod));
         } catch (IOException failed) {
             throw new LabException(

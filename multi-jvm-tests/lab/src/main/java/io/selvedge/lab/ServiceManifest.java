@@ -8,8 +8,10 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * A Service over pods of a lab, with the EndpointSlice that a controller would write of them now.
+ * A global Service over pods of a lab, with the EndpointSlice that a controller would write of them
+ * now.
  *
+ * @param clusterIp {@code None} for a headless one
  * @param annotations and {@code spec} are more fields, as YAML in one line
  */
 public record ServiceManifest(
@@ -26,7 +28,7 @@ public record ServiceManifest(
         return """
         apiVersion: v1
         kind: Service
-        metadata: { name: %1$s, namespace: default, annotations: { %2$s } }
+        metadata: { name: %1$s, namespace: default, labels: { fabedge.io/global-service: 'true' }, annotations: { %2$s } }
         spec: { clusterIP: '%3$s', ports: [{ port: 80, targetPort: 8080 }], %4$s }
         ---
         apiVersion: discovery.k8s.io/v1
@@ -41,7 +43,7 @@ public record ServiceManifest(
                         annotations,
                         clusterIp,
                         spec,
-                        clusterIp.contains(":") ? "IPv6" : "IPv4",
+                        lab.podAddress(pods.getFirst()).contains(":") ? "IPv6" : "IPv4",
                         endpoints);
     }
 

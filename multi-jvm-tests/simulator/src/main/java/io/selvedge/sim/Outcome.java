@@ -13,10 +13,11 @@ public sealed interface Outcome {
      * Everything held.
      *
      * @param events how many things happened
+     * @param answers how many of DNS were looked at: none failed, none was wrong
      * @param equalMillis from the last heal until records were equal
      * @param reachedMillis from then until plans were mirrored and pods reached each other
      */
-    record Held(Scenario scenario, long events, long equalMillis, long reachedMillis)
+    record Held(Scenario scenario, long events, long answers, long equalMillis, long reachedMillis)
             implements Outcome {}
 
     /**

@@ -5,6 +5,7 @@ package io.selvedge.sim;
 import io.selvedge.node.core.NodeCore;
 import io.selvedge.sim.check.Invariants;
 import io.selvedge.sim.check.Liveness;
+import io.selvedge.sim.check.NameChecks;
 import io.selvedge.sim.check.ServiceChecks;
 import io.selvedge.sim.scenario.Act;
 import io.selvedge.sim.scenario.Draw;
@@ -61,6 +62,7 @@ public final class Simulation {
     private final Director director;
     private final Liveness liveness;
     private final Trace trace;
+    private final NameChecks names;
 
     private Simulation(Scenario scenario, Code code, int traced) {
         this.scenario = scenario;
@@ -68,7 +70,9 @@ public final class Simulation {
         this.world = new World(scenario, code, trace);
         this.director = new Director(world);
         this.liveness = new Liveness(world);
-        world.witness(new Invariants(world));
+        var invariants = new Invariants(world);
+        this.names = invariants.names();
+        world.witness(invariants);
     }
 
     /** The world of a seed. */
@@ -133,8 +137,10 @@ public final class Simulation {
                 "services lead to the pods that run",
                 SERVED_MAX_MILLIS,
                 new ServiceChecks(world)::areRight);
+        await("names lead to the pods that run", SERVED_MAX_MILLIS, names::areRight);
         awaitQuiet();
-        return new Outcome.Held(scenario, world.timeline().happened(), equal, reached);
+        return new Outcome.Held(
+                scenario, world.timeline().happened(), names.answers(), equal, reached);
     }
 
     private void runUntil(long limit) {

@@ -20,6 +20,7 @@ public final class Sweep {
     private final AtomicLong next;
     private final AtomicLong held = new AtomicLong();
     private final AtomicLong events = new AtomicLong();
+    private final AtomicLong answers = new AtomicLong();
     private final List<Long> equalAfter = new ArrayList<>();
     private volatile Outcome.@Nullable Failed failed;
     private final Consumer<String> progress;
@@ -73,8 +74,8 @@ public final class Sweep {
      */
     public synchronized String summary() {
         var worlds =
-                "%d worlds held, from seed %d on; %d events"
-                        .formatted(held.get(), first, events.get());
+                "%d worlds held, from seed %d on; %d events; %d answers of DNS, all right"
+                        .formatted(held.get(), first, events.get(), answers.get());
         if (equalAfter.isEmpty()) {
             return worlds;
         }
@@ -86,6 +87,7 @@ public final class Sweep {
     private synchronized void noteHeld(Outcome.Held world) {
         held.incrementAndGet();
         events.addAndGet(world.events());
+        answers.addAndGet(world.answers());
         equalAfter.add(world.equalMillis());
     }
 

@@ -17,6 +17,7 @@ import picocli.CommandLine.Command;
             KubernetesCommand.class,
             FloodCommand.class,
             ServicesCommand.class,
+            DnsCommand.class,
             JmhCommand.class
         },
         description = "Measure this build, alone or beside a former one.",

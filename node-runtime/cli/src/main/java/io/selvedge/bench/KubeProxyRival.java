@@ -16,11 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executors;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class KubeProxyRival implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofMinutes(10);
-    private static final int WRITERS = 4;
+
     private static final Pattern FULL_SYNC =
             Pattern.compile("kubeproxy_sync_full_proxy_rules_duration_seconds_sum.*IPv4.* (\\S+)");
 
@@ -54,15 +50,9 @@ final class KubeProxyRival implements AutoCloseable {
 
     /** Its full load is as long as it says itself, which leaves out its start and its lists. */
     List<Figure> start(ServiceCrowd crowd) throws IOException {
-        fill(crowd);
+        crowd.create(lab, known);
+        known = crowd.size();
         var folder = lab.files().resolve("kubernetes");
-        var kubeconfig =
-                Files.writeString(
-                        folder.resolve("proxy.kubeconfig"),
-                        Files.readString(folder.resolve("admin.kubeconfig"))
-                                .replace(
-                                        "server: \"https://127.0.0.1",
-                                        "tls-server-name: localhost, server: \"https://10.99.1.2"));
         var config =
                 Files.writeString(
                         folder.resolve("proxy.yaml"),
@@ -76,7 +66,7 @@ clusterCIDR: 10.244.0.0/16
 nftables: { minSyncPeriod: 1ms, syncPeriod: 1h }
 conntrack: { maxPerCore: 0, min: 0, tcpEstablishedTimeout: 0s, tcpCloseWaitTimeout: 0s }
 """
-                                .formatted(kubeconfig));
+                                .formatted(lab.kubeconfig()));
         long start = System.nanoTime();
         process =
                 new ProcessBuilder(
@@ -100,32 +90,6 @@ conntrack: { maxPerCore: 0, min: 0, tcpEstablishedTimeout: 0s, tcpCloseWaitTimeo
                         crowd.seconds("kubeProxyLoad", "    full load", fullSync()));
         awaitRest();
         return figures;
-    }
-
-    private void fill(ServiceCrowd crowd) {
-        try (var writers = Executors.newVirtualThreadPerTaskExecutor()) {
-            IntStream.range(0, WRITERS)
-                    .mapToObj(writer ->
-                            IntStream.range(known, crowd.size())
-                                    .filter(service -> service % WRITERS == writer)
-                                    .mapToObj(ServiceCrowd::manifests)
-                                    .collect(Collectors.joining()))
-                    .map(text ->
-                            CompletableFuture.supplyAsync(
-                                    () ->
-                                            Exec.must(
-                                                    lab.kubectl(
-                                                            List.of(
-                                                                    "create",
-                                                                    "--validate=false",
-                                                                    "-f",
-                                                                    "-")),
-                                                    text),
-                                    writers))
-                    .toList()
-                    .forEach(CompletableFuture::join);
-        }
-        known = crowd.size();
     }
 
     /** Seconds; 0 before the first. */

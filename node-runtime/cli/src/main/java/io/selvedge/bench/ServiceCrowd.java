@@ -3,12 +3,16 @@
 package io.selvedge.bench;
 
 import io.selvedge.bench.Figure.Unit;
+import io.selvedge.lab.Exec;
+import io.selvedge.lab.Lab;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -18,6 +22,7 @@ import java.util.stream.IntStream;
  */
 record ServiceCrowd(int size) {
     static final int PODS = 3;
+    private static final int WRITERS = 4;
 
     Figure figure(String name, String words, Unit unit, double value) {
         return new Figure(name + "_" + size, words, unit, value);
@@ -64,7 +69,24 @@ record ServiceCrowd(int size) {
                 .withPods(pods);
     }
 
-    static String manifests(int service) {
+    /** Has a lab's API server know all but the first so many. */
+    void create(Lab lab, int known) {
+        var kubectl = lab.kubectl(List.of("create", "--validate=false", "-f", "-"));
+        try (var writers = Executors.newVirtualThreadPerTaskExecutor()) {
+            IntStream.range(0, WRITERS)
+                    .mapToObj(writer ->
+                            IntStream.range(known, size)
+                                    .filter(service -> service % WRITERS == writer)
+                                    .mapToObj(ServiceCrowd::manifests)
+                                    .collect(Collectors.joining()))
+                    .map(text ->
+                            CompletableFuture.supplyAsync(() -> Exec.must(kubectl, text), writers))
+                    .toList()
+                    .forEach(CompletableFuture::join);
+        }
+    }
+
+    private static String manifests(int service) {
         return
 """
 ---

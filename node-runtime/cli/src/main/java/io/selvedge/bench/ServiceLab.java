@@ -33,7 +33,7 @@ import java.util.stream.Stream;
  * more and more services, and takes turns with its rivals, each in a network of its own.
  */
 record ServiceLab(Progress progress) implements Benchmark {
-    private static final String NAME = "bench";
+    static final String NAME = "bench";
     private static final int PODS = 20;
     private static final List<Integer> SIZES = List.of(100, 1_000, 10_000, 30_000);
     private static final List<Integer> CONTESTED = List.of(1_000, 10_000);
@@ -53,8 +53,7 @@ record ServiceLab(Progress progress) implements Benchmark {
     public List<Figure> measure(Checkout build) {
         try {
             var programs = KubernetesPrograms.find(build.file("."), "kube-proxy");
-            up(build);
-            var lab = LabSession.of(NAME, progress).open();
+            var lab = up(build, PODS, progress);
             Exec.must(lab.kubectl(List.of("create", "-f", "-")), FAR);
             var figures = new ArrayList<>(List.of(reboot(lab)));
             lab.mishaps().switchOff("edge2");
@@ -86,7 +85,8 @@ record ServiceLab(Progress progress) implements Benchmark {
         }
     }
 
-    private static void up(Checkout build) throws IOException {
+    /** With so many pods on edge2. */
+    static Lab up(Checkout build, int many, Progress progress) throws IOException {
         var pods =
                 Stream.concat(
                                 Stream.of(
@@ -95,7 +95,7 @@ record ServiceLab(Progress progress) implements Benchmark {
                                         "cloud1-a",
                                         "edge1-a",
                                         "edge1-b"),
-                                IntStream.range(0, PODS).mapToObj(i -> "edge2-p" + i))
+                                IntStream.range(0, many).mapToObj(i -> "edge2-p" + i))
                         .map(pod ->
                                 "{ name: %s, node: %s }"
                                         .formatted(pod, pod.substring(0, pod.indexOf('-'))));
@@ -115,6 +115,7 @@ record ServiceLab(Progress progress) implements Benchmark {
                     "--no-operator",
                     "-f",
                     String.valueOf(file.getParent()));
+            return LabSession.of(NAME, progress).open();
         } finally {
             Files.deleteIfExists(file);
             Files.deleteIfExists(labFile);

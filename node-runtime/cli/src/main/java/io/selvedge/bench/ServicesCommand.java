@@ -2,18 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.command.ExitCode;
 import io.selvedge.command.OutputOption;
-import io.selvedge.command.Table;
-import io.selvedge.lab.Interruptible;
 import io.selvedge.lab.Progress;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -46,30 +38,10 @@ final class ServicesCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        try (var _ = new Interruptible();
-                var current = Checkout.current()) {
-            var figures = new ServiceLab(new Progress(System.err)).measure(current);
-            var values = figures.stream().collect(Collectors.toMap(Figure::name, Figure::value));
-            var ratios = new LinkedHashMap<String, Object>();
-            var table = new Table("", "RATIO");
-            for (var ratio : RATIOS) {
-                double value =
-                        Math.round(
-                                        10_000
-                                                * Objects.requireNonNull(values.get(ratio.get(1)))
-                                                / Objects.requireNonNull(values.get(ratio.get(2))))
-                                / 10_000.0;
-                ratios.put(ratio.getFirst(), value);
-                table.row(ratio.getFirst(), String.format(Locale.ROOT, "%.4f", value));
-            }
-            var measured = new Comparison(new Series(current.name(), List.of(figures)), null);
-            var document = new LinkedHashMap<String, Object>(Map.of("ratios", ratios));
-            document.putAll(measured.document());
-            output.print(
-                    spec.commandLine().getOut(),
-                    () -> measured.table() + "\n" + table,
-                    () -> document);
-            return ExitCode.DONE.code();
-        }
+        return Contest.run(
+                new ServiceLab(new Progress(System.err)),
+                RATIOS,
+                output,
+                spec.commandLine().getOut());
     }
 }

@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -66,7 +67,9 @@ final class AuthorityClient implements FabricApi {
             throws IOException {
         return api == null && enrolment == null
                 ? NodeSocket.ask(
-                        question.equals("service") ? socket(parameters.get("from")) : socket(),
+                        Set.of("service", "resolve").contains(question)
+                                ? socket(parameters.get("from"))
+                                : socket(),
                         question,
                         parameters)
                 : get("/v1/" + question, parameters);

@@ -9,6 +9,8 @@ import io.selvedge.host.ExplainCommand;
 import io.selvedge.host.NamedCommands;
 import io.selvedge.host.NodeMain;
 import io.selvedge.host.PingCommand;
+import io.selvedge.host.QueriesCommand;
+import io.selvedge.host.ResolveCommand;
 import io.selvedge.host.ServiceCommand;
 import io.selvedge.host.WhyNotCommand;
 import io.selvedge.lab.LabCommand;
@@ -43,6 +45,8 @@ public final class Selvedge {
                     "plan",
                     "revoke",
                     "service",
+                    "resolve",
+                    "queries",
                     "simulate",
                     "status",
                     "test",
@@ -91,6 +95,8 @@ public final class Selvedge {
             case "ping" -> new PingCommand(new AuthorityClient());
             case "plan" -> new PlanCommand();
             case "revoke" -> new RevokeCommand();
+            case "resolve" -> new ResolveCommand(new AuthorityClient());
+            case "queries" -> new QueriesCommand();
             case "service" -> new ServiceCommand(new AuthorityClient());
             case "simulate" -> new SimulateCommand();
             case "status" -> new StatusCommand();

@@ -5,6 +5,15 @@ package io.selvedge.fuzz;
 import io.selvedge.actors.backup.BackupReader;
 import io.selvedge.api.AuditApi;
 import io.selvedge.api.Story;
+import io.selvedge.dns.message.DnsQuery;
+import io.selvedge.dns.message.DnsResponse;
+import io.selvedge.dns.message.DomainName;
+import io.selvedge.dns.message.Rcode;
+import io.selvedge.dns.message.ResourceRecord;
+import io.selvedge.dns.message.ResponseWriter;
+import io.selvedge.dns.message.WireAnswer;
+import io.selvedge.dns.zone.ZoneSettings;
+import io.selvedge.dns.zone.Zones;
 import io.selvedge.explain.Circumstances;
 import io.selvedge.explain.Explainer;
 import io.selvedge.fabric.gossip.GossipSettings;
@@ -13,6 +22,7 @@ import io.selvedge.fabric.node.FabricInput;
 import io.selvedge.fabric.node.FabricNode;
 import io.selvedge.fabric.record.RecordVerifier;
 import io.selvedge.fabric.record.SignedRecord;
+import io.selvedge.fabric.service.Services;
 import io.selvedge.join.Invitation;
 import io.selvedge.join.JoinRequest;
 import io.selvedge.manifests.ManifestReader;
@@ -22,6 +32,7 @@ import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.pki.CertificateRequest;
 import io.selvedge.pki.RecordKeys;
+import io.selvedge.plan.service.ServiceFacts;
 import io.selvedge.socket.LineServer;
 import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.MalformedRecord;
@@ -35,6 +46,8 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 
@@ -46,6 +59,8 @@ enum Door {
     REPORT(in -> ReportCodec.decode(Bytes.of(in)), MalformedRecord.class),
     REPORT_MESSAGE(in -> ReportMessageCodec.decode(Bytes.of(in)), MalformedRecord.class),
     LAN(in -> Fixtures.overhear(Bytes.of(in)), None.class),
+    DNS_QUERY(Fixtures::resolve, None.class),
+    DNS_RESPONSE(Door::response, None.class),
     VICI(in -> Fixtures.DAEMON.answer(in), IOException.class),
     MANIFEST(in -> ManifestReader.read("a.yaml", text(in)), None.class),
     QUESTION(in -> Fixtures.API.line("GET " + text(in)), None.class),
@@ -96,6 +111,17 @@ enum Door {
         return new String(input, StandardCharsets.UTF_8);
     }
 
+    private static void response(byte[] input) {
+        var response = DnsResponse.parse(input);
+        if (response != null) {
+            new WireAnswer(DomainName.ROOT, response.sections(), 0)
+                    .stale()
+                    .sections(DomainName.ROOT)
+                    .all()
+                    .forEach(ResourceRecord::value);
+        }
+    }
+
     private static void backup(byte[] input) throws IOException {
         var reader = new BackupReader("backup", new ByteArrayInputStream(input));
         while (reader.next() != null) {
@@ -120,11 +146,34 @@ enum Door {
                         new TreeMap<>(),
                         new TreeMap<>(),
                         0);
+        static final Zones ZONES =
+                new Zones(
+                        new ZoneSettings(DomainName.parse("cluster.local"), 30, List.of()),
+                        new ServiceFacts(Services.NONE, FABRIC.view(), FABRIC.plan(1), Map.of()));
+        static final ResponseWriter WRITER = new ResponseWriter();
         static final FabricNode NODE = node();
         static final RawDaemon DAEMON = RawDaemon.start(Path.of("target", "fuzz.vici"));
         static final Path LINES = lines();
         static final String CA_KEY =
                 CertificateAuthority.create("fuzz", Instant.EPOCH, new SecureRandom()).keyPem();
+
+        static void resolve(byte[] input) {
+            var query = new DnsQuery();
+            int size = Math.min(input.length, DnsQuery.SIZE_MAX);
+            System.arraycopy(input, 0, query.bytes(), 0, size);
+            var fault = query.read(size);
+            if (fault != null) {
+                var ours = fault == Rcode.NOERROR ? ZONES.answer(query.asked().question()) : null;
+                var answer =
+                        ours == null
+                                ? WireAnswer.empty(fault)
+                                : new WireAnswer(
+                                        query.asked().question().name(),
+                                        ours.sections(),
+                                        ours.alike());
+                WRITER.write(query, answer, ResponseWriter.Stance.OWN, size, query.cookie());
+            }
+        }
 
         static void overhear(Bytes announcement) {
             NODE.on(new FabricInput.Overheard(announcement), Instant.EPOCH, new Random(1));

@@ -103,6 +103,10 @@ public final class AuditApi {
                         asked.text("from") == null
                                 ? inquire(asked, "service", "name")
                                 : inquire(asked, "service", "name", "from");
+                case "/v1/resolve" ->
+                        asked.text("from") == null
+                                ? inquire(asked, "resolve", "name", "type")
+                                : inquire(asked, "resolve", "name", "type", "from");
                 case "/v1/ping" -> inquire(asked, "ping", "from", "to", "count");
                 case "/v1/openapi.json" -> {
                     asked.allow();

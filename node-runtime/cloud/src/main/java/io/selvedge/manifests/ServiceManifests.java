@@ -35,6 +35,9 @@ final class ServiceManifests {
     /** The annotation that asks for the nearest pods, by these steps. */
     static final String NEAREST = "selvedge.io/nearest";
 
+    /** FabEdge's label of a service that has names in the zone {@code global}. */
+    static final String GLOBAL = "fabedge.io/global-service";
+
     private static final int AFFINITY_SECONDS = 10_800;
     private static final int AFFINITY_SECONDS_MAX = 86_400;
     private static final int PORT_MAX = 0xffff;
@@ -74,7 +77,8 @@ final class ServiceManifests {
                         flag(spec, "publishNotReadyAddresses", false),
                         text(spec, "type").equals("ExternalName")
                                 ? spec.get("externalName", "externalName: db.example.org").text()
-                                : "");
+                                : "",
+                        isGlobal(metadata));
         return new Declaration.OfService(
                 new ServiceSpec(
                         ManifestObject.namespace(metadata),
@@ -93,6 +97,11 @@ final class ServiceManifests {
                     case "PreferSameZone", "PreferClose" -> Nearness.ZONE;
                     default -> Nearness.ALL;
                 });
+    }
+
+    private static boolean isGlobal(YamlField metadata) throws ManifestFault {
+        var labels = metadata.find("labels");
+        return labels != null && text(labels, GLOBAL).equals("true");
     }
 
     private static List<Nearness> nearness(YamlField metadata) throws ManifestFault {

@@ -60,6 +60,9 @@ final class ServiceWriter {
                                     .map(String::valueOf)
                                     .collect(Collectors.joining(","))));
         }
+        if (options.global()) {
+            metadata.put("labels", Map.of(ServiceManifests.GLOBAL, "true"));
+        }
         return ManifestWriter.object("v1", "Service", metadata, spec);
     }
 

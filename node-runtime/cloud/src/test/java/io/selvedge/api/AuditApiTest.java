@@ -35,6 +35,7 @@ class AuditApiTest {
                     Map.entry("from", "edge1"),
                     Map.entry("to", "edge2"),
                     Map.entry("count", "5"),
+                    Map.entry("type", "A"),
                     Map.entry("change", "5e1f0c3a"));
 
     private final AuditApi api =
@@ -56,6 +57,7 @@ class AuditApiTest {
                         "/v1/history",
                         "/v1/openapi.json",
                         "/v1/ping",
+                        "/v1/resolve",
                         "/v1/service",
                         "/v1/status",
                         "/v1/topology");

@@ -81,6 +81,12 @@ public final class Story {
  "ports":[{"at":"10.96.7.7:80/TCP","rule":"site","more":0,"endpoints":[{"pod":"till-0","node":"edge2",
  "address":"10.244.2.7:8080","verdict":"chosen","why":"by a tunnel, within 4 ms","since":""}]}]}}
 """;
+            case "resolve" ->
+"""
+{"status":200,"body":{"from":"edge1","name":"till.shop.svc.global.","type":"A","rcode":"NOERROR","origin":"zone","rule":"nearest first",
+ "records":[{"name":"till.shop.svc.global.","type":"A","value":"10.244.2.7","ttl":30}],"more":0,"notes":[],
+ "endpoints":[{"pod":"till-0","node":"edge2","address":"10.244.2.7","verdict":"listed","why":"ready; of this site"}]}}
+""";
             case "convergence" -> converging(question.size() > 1);
             default ->
                     """

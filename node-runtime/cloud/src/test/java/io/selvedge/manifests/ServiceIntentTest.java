@@ -101,7 +101,8 @@ class ServiceIntentTest {
                                         false,
                                         false,
                                         false,
-                                        "")));
+                                        "",
+                                        false)));
         assertThat(service.podsByNode()).containsOnlyKeys("", "node1", "node2");
         assertThat(pods(service))
                 .extracting(

@@ -49,7 +49,17 @@ class WhatIfTest {
     private static final String CLUSTER = "beijing";
     private static final NodeDefaults MACHINE =
             new NodeDefaults(
-                    "ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 0, true, false);
+                    "ipsec0",
+                    "ipsec1",
+                    "selvedge0",
+                    "cni0",
+                    7946,
+                    7948,
+                    2551,
+                    0,
+                    true,
+                    false,
+                    List.of());
 
     private final RecordSigner root = signer();
     private final RecordSigner signer = signer();

@@ -36,6 +36,8 @@ public final class NodeMain extends CommandGroup {
                     "explain",
                     "ping",
                     "service",
+                    "resolve",
+                    "queries",
                     "why-not",
                     "version",
                     "train");
@@ -107,6 +109,8 @@ public final class NodeMain extends CommandGroup {
             case "doctor" -> new DoctorCommand(new NodeSocket());
             case "explain" -> new ExplainCommand(new NodeSocket());
             case "ping" -> new PingCommand(new NodeSocket());
+            case "resolve" -> new ResolveCommand(new NodeSocket());
+            case "queries" -> new QueriesCommand();
             case "service" -> new ServiceCommand(new NodeSocket());
             case "why-not" -> new WhyNotCommand(new NodeSocket());
             case "version" -> new VersionCommand();

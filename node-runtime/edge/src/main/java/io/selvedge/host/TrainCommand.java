@@ -15,6 +15,13 @@ import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
 import com.fasterxml.jackson.jr.ob.JSON;
 import com.typesafe.config.ConfigFactory;
+import io.selvedge.dns.message.DnsQuery;
+import io.selvedge.dns.message.DnsType;
+import io.selvedge.dns.message.DomainName;
+import io.selvedge.dns.message.Question;
+import io.selvedge.dns.resolve.ResolveSettings;
+import io.selvedge.dns.server.DnsServer;
+import io.selvedge.dns.zone.ZoneSettings;
 import io.selvedge.driver.Commands;
 import io.selvedge.driver.ip.KernelMonitor;
 import io.selvedge.fabric.gossip.GossipSettings;
@@ -23,6 +30,7 @@ import io.selvedge.fabric.node.FabricInput;
 import io.selvedge.fabric.node.FabricNode;
 import io.selvedge.fabric.record.RecordSigner;
 import io.selvedge.fabric.record.RecordVerifier;
+import io.selvedge.fabric.service.Services;
 import io.selvedge.fabric.trust.View;
 import io.selvedge.jvici.ViciClient;
 import io.selvedge.membership.ClusterPlane;
@@ -40,8 +48,14 @@ import io.selvedge.model.Version;
 import io.selvedge.node.Node;
 import io.selvedge.node.NodeAuthority;
 import io.selvedge.pki.RecordKeys;
+import io.selvedge.plan.NodeDefaults;
+import io.selvedge.plan.Planner;
+import io.selvedge.plan.service.ServiceFacts;
 import java.io.IOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -113,7 +127,8 @@ public final class TrainCommand implements Callable<Integer> {
                 authority.answer("GET /v1/status");
             }
             // A node comes to most of them within its first minute.
-            OwnClasses.loadWith(Node.class, View.class, ViciClient.class);
+            OwnClasses.loadWith(Node.class, View.class, ViciClient.class, DnsServer.class);
+            resolve(port);
             rehearse();
             act(fabric);
             System.out.printf(
@@ -166,6 +181,57 @@ public final class TrainCommand implements Callable<Integer> {
         node.start(List.of(record), now, random);
         node.on(new FabricInput.Tick(), now, random);
         JSON.std.mapFrom(JSON.std.asString(Map.of("nodes", List.of(self.uid()))));
+    }
+
+    /** Has a name server answer for a name of its own, and fail at another. */
+    private void resolve(int port) throws IOException {
+        var self = new Subject("train", "edge");
+        var view = View.of(List.of(), RecordKeys.generate(random).recordKey());
+        var facts =
+                new ServiceFacts(
+                        Services.NONE,
+                        view,
+                        Planner.plan(
+                                self,
+                                view,
+                                new NodeDefaults(
+                                        "", "", "", "", 0, 0, 0, 0, false, false, List.of())),
+                        Map.of());
+        var at = new InetSocketAddress(EDGE.toInetAddress(), port + 1);
+        var zones = new ZoneSettings(DomainName.parse("cluster.local"), 0, List.of(CLOUD));
+        var resolve =
+                new ResolveSettings(
+                        zones,
+                        Map.of(
+                                DomainName.ROOT,
+                                List.of(new InetSocketAddress(CLOUD.toInetAddress(), port))),
+                        Duration.ZERO,
+                        false,
+                        0,
+                        0);
+        var listens = new CompletableFuture<DnsServer.Condition>();
+        try (var server =
+                        new DnsServer(
+                                new DnsServer.Settings(
+                                        resolve, folder.resolve("resolv.conf"), true, PATIENCE),
+                                facts,
+                                (_, condition) -> listens.complete(condition));
+                var socket = new DatagramSocket(new InetSocketAddress(CLOUD.toInetAddress(), 0))) {
+            server.serve(facts, Set.of(new DnsServer.Door(at, false)));
+            socket.setSoTimeout((int) PATIENCE.toMillis());
+            for (var name :
+                    listens.join().closed().isEmpty()
+                            ? List.of(zones.domain(), DomainName.ROOT)
+                            : List.<DomainName>of()) {
+                var query =
+                        DnsQuery.write(
+                                1,
+                                new DnsQuery.Asked(new Question(name, DnsType.A), false, false),
+                                true);
+                socket.send(new DatagramPacket(query, query.length, at));
+                socket.receive(new DatagramPacket(query, query.length));
+            }
+        }
     }
 
     /** Its parts are actors that are begun anew when they fail; they run commands, and wait. */

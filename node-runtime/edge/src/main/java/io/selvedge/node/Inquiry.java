@@ -39,7 +39,7 @@ final class Inquiry {
     private static final String WAY = "way";
     private static final String CHECK = "check";
     private static final String LANDED = "landed";
-    private static final String SERVICE = "service";
+
     static final String ECHO = "echo";
     private static final Duration GLANCE = Duration.ofMillis(100);
 
@@ -48,6 +48,7 @@ final class Inquiry {
     private final Pings pings;
     private final ChangeLog changes;
     private final Meant meant;
+    private final Viewpoints viewpoints;
 
     /**
      * @param absent why somebody whom the authority knows by a name is no node; empty for strangers
@@ -62,6 +63,7 @@ final class Inquiry {
         this.board = board;
         this.changes = changes;
         this.others = new OtherNodes(board, others);
+        this.viewpoints = new Viewpoints(board, this.others, meant);
         this.pings = new Pings(this.others, pods, meant);
     }
 
@@ -104,8 +106,16 @@ final class Inquiry {
                         case "checks 0" -> checks(decided());
                         case "convergence 0" -> convergence(decided(), null);
                         case "convergence 1" -> convergence(decided(), words.get(1));
-                        case "service 1" -> service(decided(), words.get(1), null);
-                        case "service 2" -> service(decided(), words.get(1), words.get(2));
+                        case "service 1" -> viewpoints.service(decided(), words.get(1), null);
+                        case "service 2" ->
+                                viewpoints.service(decided(), words.get(1), words.get(2));
+                        case "resolve 2" ->
+                                viewpoints.resolve(decided(), words.get(1), words.get(2), null);
+                        case "resolve 3" ->
+                                viewpoints.resolve(
+                                        decided(), words.get(1), words.get(2), words.get(3));
+                        case "queries 1" ->
+                                new NameAccounts(board, decided().view()).queries(words.get(1));
                         case "ping 3" ->
                                 pings.ping(decided(), words.get(1), words.get(2), words.get(3));
                         default -> null;
@@ -140,7 +150,10 @@ final class Inquiry {
             case CHECK + " 1" ->
                     json(Checked.own(name(decided, self), board, decided, words.get(1)).fields());
             case LANDED + " 0" -> json(Landed.own(board).fields(System.nanoTime()));
-            case SERVICE + " 1" -> json(ServiceChoices.own(board, decided.view(), words.get(1)));
+            case Viewpoints.SERVICE + " 1" ->
+                    json(ServiceChoices.own(board, decided.view(), words.get(1)));
+            case Viewpoints.RESOLVE + " 2" ->
+                    json(viewpoints.resolved(decided, words.get(1), words.get(2)));
             case ECHO + " 2" -> json(pings.echo(decided, words.get(1), words.get(2)));
             default -> "";
         };
@@ -244,49 +257,6 @@ final class Inquiry {
                         board.faults().standing(),
                         System.nanoTime() / 1_000_000);
         return Explained.of(Explainer.explain(now, to));
-    }
-
-    /** By {@code service.schema.json}; from this node unless another, or a pod, is named. */
-    private Map<String, @Nullable Object> service(
-            Decided decided, String text, @Nullable String from) {
-        var services = board.serving().services();
-        var service = ServiceChoices.meant(services, text);
-        var self = decided.plan().self();
-        var ofPod =
-                from == null || Explainer.find(decided.view(), from) != null
-                        ? null
-                        : ServiceChoices.nodeOf(services, from);
-        var node =
-                from == null
-                        ? self
-                        : ofPod != null && decided.view().grant(ofPod) != null
-                                ? ofPod
-                                : meant.node(decided, from);
-        var name = name(decided, node);
-        if (!node.equals(self) && !isCloud(decided, self)) {
-            throw new Problem(403, name + " tells this to cloud nodes alone: ask on one, or there");
-        }
-        var body = new LinkedHashMap<String, @Nullable Object>();
-        body.put("service", service);
-        body.put("from", name);
-        body.putAll(
-                node.equals(self)
-                        ? ServiceChoices.own(board, decided.view(), service)
-                        : others.ask(
-                                        decided,
-                                        node,
-                                        SERVICE + " " + service,
-                                        ServiceChoices::of,
-                                        why -> Map.<String, @Nullable Object>of("problem", why))
-                                .toCompletableFuture()
-                                .join());
-        if (body.get("problem") instanceof String why) {
-            throw new Problem(
-                    503,
-                    "%s %s; 'selvedge service' on its own host answers also then"
-                            .formatted(name, why));
-        }
-        return body;
     }
 
     /** By {@code checks.schema.json}. */

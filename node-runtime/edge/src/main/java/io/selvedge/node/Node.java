@@ -35,6 +35,7 @@ import io.selvedge.node.machine.MachineActor;
 import io.selvedge.node.machine.Part;
 import io.selvedge.node.machine.Reconciler;
 import io.selvedge.node.metrics.HttpDoor;
+import io.selvedge.node.names.NameKeeper;
 import io.selvedge.node.paths.Alertness;
 import io.selvedge.node.paths.FpingProber;
 import io.selvedge.node.paths.FpingProber.Use;
@@ -88,6 +89,7 @@ public final class Node implements AutoCloseable {
     private final ClusterStarter cluster;
     private final KernelMonitor kernel;
     private final StatusBoard board;
+    private final NameKeeper names;
 
     private Node(
             FolderLock lock,
@@ -96,7 +98,9 @@ public final class Node implements AutoCloseable {
             HttpDoor http,
             ClusterStarter cluster,
             KernelMonitor kernel,
-            StatusBoard board) {
+            StatusBoard board,
+            NameKeeper names) {
+        this.names = names;
         this.lock = lock;
         this.fabric = fabric;
         this.status = status;
@@ -126,6 +130,7 @@ public final class Node implements AutoCloseable {
         var cluster = new ClusterStarter(settings, identity, board, PRESSURE::isHigh, pods::send);
         var probes = new ProbeCounts();
         var kernel = new KernelMonitor(new Commands(List.of()), settings.ownDevices());
+        var names = new NameKeeper(settings.names(), settings.dataDir(), board);
         var family =
                 new Assembly(
                         settings,
@@ -136,6 +141,7 @@ public final class Node implements AutoCloseable {
                         cluster,
                         IkeDaemons.of(settings, identity, why -> desk.healed("ipsec", why)),
                         kernel,
+                        names,
                         probes,
                         new Alertness(() -> System.nanoTime() / 1_000_000, PRESSURE::isHigh));
         long started = System.nanoTime();
@@ -162,7 +168,7 @@ public final class Node implements AutoCloseable {
                 LineServer.open(
                         settings.socket(),
                         LineServer.Answers.of(line -> answer(line, answers, http, cluster)));
-        return new Node(lock, fabric, status, http, cluster, kernel, board);
+        return new Node(lock, fabric, status, http, cluster, kernel, board, names);
     }
 
     private static NodeCore core(NodeSettings settings, Identity identity) {
@@ -188,7 +194,7 @@ public final class Node implements AutoCloseable {
             default ->
                     Objects.requireNonNullElse(
                             cluster.inquiry().answer(words),
-                            "{\"error\":\"unknown; ask status, checks, convergence, metrics, service NAME, explain A B, ping A"
+                            "{\"error\":\"unknown; ask status, checks, convergence, metrics, service NAME, resolve NAME TYPE, queries NUMBER, explain A B, ping A"
                                     + " B COUNT, restart-cluster or GET /v1/openapi.json\"}");
         };
     }
@@ -233,6 +239,7 @@ public final class Node implements AutoCloseable {
         status.close();
         http.close();
         kernel.close();
+        names.close();
         cluster.close();
         fabric.terminate();
         awaitEnd();
@@ -249,6 +256,7 @@ public final class Node implements AutoCloseable {
             ClusterStarter cluster,
             IkeDaemons daemons,
             KernelMonitor kernel,
+            NameKeeper names,
             ProbeCounts probes,
             Alertness alertness)
             implements NodeGuardian.Family {
@@ -363,7 +371,7 @@ public final class Node implements AutoCloseable {
 
         @Override
         public Behavior<ServicesActor.Command> services(Consumer<NodeInput> core) {
-            return ServiceShell.of(settings, kernel, ledger, board, core);
+            return ServiceShell.of(settings, kernel, ledger, board, core, names);
         }
 
         private static Consumer<NodeInput> brake() {

@@ -10,6 +10,7 @@ import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.node.services.ServiceKeeper;
 import io.selvedge.node.status.StatusBoard;
+import io.selvedge.plan.service.Candidate;
 import io.selvedge.plan.service.Choice;
 import io.selvedge.plan.service.Choice.Judged;
 import io.selvedge.plan.service.Frontend;
@@ -137,32 +138,26 @@ final class ServiceChoices {
     /** The same fields of what another node says. */
     static Map<String, @Nullable Object> of(Told told) {
         var fields =
-                new LinkedHashMap<String, @Nullable Object>(texts(told, "version", "podSource"));
+                new LinkedHashMap<String, @Nullable Object>(told.textsOf("version", "podSource"));
         fields.put("notes", told.texts("notes"));
         fields.put(
                 "ports",
                 told.objects("ports").stream()
                         .map(port -> {
-                            var said = texts(port, "at", "rule");
+                            var said = port.textsOf("at", "rule");
                             said.put("more", port.number("more"));
                             said.put(
                                     "endpoints",
                                     port.objects("endpoints").stream()
                                             .map(each ->
-                                                    texts(
-                                                            each, "pod", "node", "address",
-                                                            "verdict", "why", "since"))
+                                                    each.textsOf(
+                                                            "pod", "node", "address", "verdict",
+                                                            "why", "since"))
                                             .toList());
                             return said;
                         })
                         .toList());
         return fields;
-    }
-
-    private static Map<String, Object> texts(Told told, String... names) {
-        var texts = new LinkedHashMap<String, Object>();
-        Stream.of(names).forEach(name -> texts.put(name, told.text(name)));
-        return texts;
     }
 
     private Map<String, Object> port(ServicePlanner.Chosen chosen) {
@@ -230,21 +225,29 @@ final class ServiceChoices {
                                     : claimed
                                             ? "; its node says that it is ready, and the API does not yet"
                                             : "");
+            case FAR ->
+                    "a round trip takes up to %d ms, and to others less than half of it"
+                            .formatted(millis);
+            default -> against(judged.verdict(), judged.candidate());
+        };
+    }
+
+    /** What speaks against an endpoint. */
+    static String against(Choice.Verdict verdict, Candidate candidate) {
+        return switch (verdict) {
+            case CHOSEN -> "nothing";
             case GONE -> "its node runs no such pod at this address; the API does not know yet";
             case UNREADY ->
-                    claimed
+                    candidate.claim() != null
                             ? "its node says that it is not ready"
                             : "the API says that it is not ready";
             case OUT_OF_REACH -> "its node shares no Community with this one";
             case NOT_LOCAL -> "the traffic policy is Local";
             case DEAD -> "no packet passes to its node: see 'selvedge why-not'";
-            case DRAINING -> "it is ending, and others are ready";
+            case DRAINING -> "it is ending";
             case UNENCRYPTED -> "it lies outside the fabric, and others do not";
             case SHAKY -> "the way to its node loses packets, or has only just come back";
-            case FAR ->
-                    "a round trip takes up to %d ms, and to others less than half of it"
-                            .formatted(millis);
-            case NOT_NEAREST -> "it is not among the nearest";
+            case FAR, NOT_NEAREST -> "it is not among the nearest";
         };
     }
 

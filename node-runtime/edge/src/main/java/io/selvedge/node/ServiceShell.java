@@ -8,6 +8,7 @@ import io.selvedge.driver.ip.KernelMonitor;
 import io.selvedge.driver.nft.service.NftServiceTable;
 import io.selvedge.driver.pods.HostPods;
 import io.selvedge.node.core.NodeInput;
+import io.selvedge.node.names.NameKeeper;
 import io.selvedge.node.services.ServicesActor;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.OperationLedger;
@@ -25,7 +26,8 @@ final class ServiceShell {
             KernelMonitor kernel,
             OperationLedger ledger,
             StatusBoard board,
-            Consumer<NodeInput> core) {
+            Consumer<NodeInput> core,
+            NameKeeper names) {
         var own = settings.services();
         var leases = settings.cniIpamDir().resolve(NodeDefaults.NETWORK);
         return ServicesActor.create(
@@ -48,6 +50,7 @@ final class ServiceShell {
                         leases,
                         ledger,
                         board,
-                        core));
+                        core,
+                        names::keep));
     }
 }

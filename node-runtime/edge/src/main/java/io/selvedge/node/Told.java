@@ -5,9 +5,11 @@ package io.selvedge.node;
 import com.fasterxml.jackson.jr.ob.JSON;
 import java.io.IOException;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** What another node told, which may be hostile: texts are bounded, and steer no terminal. */
@@ -26,6 +28,13 @@ record Told(Map<?, ?> fields) {
 
     String text(String name) {
         return clean(fields.get(name));
+    }
+
+    /** These fields, in this order. */
+    Map<String, Object> textsOf(String... names) {
+        var texts = new LinkedHashMap<String, Object>();
+        Stream.of(names).forEach(name -> texts.put(name, text(name)));
+        return texts;
     }
 
     boolean flag(String name) {

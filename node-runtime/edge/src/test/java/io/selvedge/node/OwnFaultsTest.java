@@ -8,12 +8,23 @@ import io.selvedge.node.status.Faults;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.plan.NodeDefaults;
 import io.selvedge.plan.Planner;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class OwnFaultsTest {
     private static final NodeDefaults WITHOUT_IPV6 =
             new NodeDefaults(
-                    "ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 0, false, false);
+                    "ipsec0",
+                    "ipsec1",
+                    "selvedge0",
+                    "cni0",
+                    7946,
+                    7948,
+                    2551,
+                    0,
+                    false,
+                    false,
+                    List.of());
 
     @Test
     void aMachineWithoutIpv6SaysThatItHasNoPlaceInAFabricOfIt() {

@@ -35,8 +35,10 @@ final class Demo {
                                 new TakeOver(),
                                 new PingMatrix(),
                                 new NearestFirst(),
+                                new NearestName(false),
                                 new WithoutCloud(cut),
                                 new PodComesBack(),
+                                new NearestName(true),
                                 new CloudBack()));
         if (session.hasKubernetes()) {
             steps.add(new NewCommunity());

@@ -7,6 +7,7 @@ import io.selvedge.lab.LabException;
 import io.selvedge.lab.ServiceCall;
 import io.selvedge.lab.ServiceManifest;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 
 /** A ClusterIP with a pod on each node but the client's leads to the one on its site. */
@@ -14,8 +15,8 @@ record NearestFirst() implements DemoStep {
     static final Duration PATIENCE = Duration.ofSeconds(30);
     static final int CALLS = 20;
 
-    /** A call to the service, and who is to answer it. */
-    record Shown(ServiceCall call, String pod) {}
+    /** A call to the service, who is to answer it, and all its pods. */
+    record Shown(ServiceCall call, String pod, List<String> pods) {}
 
     @Override
     public String name() {
@@ -64,7 +65,7 @@ record NearestFirst() implements DemoStep {
             throw new LabException(
                     "%s is the nearest, and these answered: %s".formatted(nearest, answerers));
         }
-        stage.serve(new Shown(call, nearest));
+        stage.serve(new Shown(call, nearest, pods));
         return "%.1f s after it was applied: of %s, %s answers all %d calls from %s"
                 .formatted(seconds, pods, nearest, CALLS, mates.a());
     }

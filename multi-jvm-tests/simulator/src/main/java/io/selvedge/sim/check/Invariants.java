@@ -15,6 +15,7 @@ import io.selvedge.plan.FilterResource.Pair;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.Planned;
 import io.selvedge.plan.Reason;
+import io.selvedge.plan.service.ServiceFacts;
 import io.selvedge.sim.ike.Sa;
 import io.selvedge.sim.world.Broken;
 import io.selvedge.sim.world.SimNode;
@@ -37,6 +38,7 @@ import java.util.function.Supplier;
 public final class Invariants implements Witness {
     private final World world;
     private final Oracle oracle;
+    private final NameChecks names;
     private final Passage passage;
     private final Continuity continuity;
     private final Addresses addresses = new Addresses();
@@ -59,6 +61,7 @@ public final class Invariants implements Witness {
     public Invariants(World world) {
         this.world = world;
         this.oracle = new Oracle(world.authority());
+        this.names = new NameChecks(world);
         this.passage = new Passage(world);
         this.continuity = new Continuity(world, passage);
         for (var node : world.nodes()) {
@@ -263,6 +266,15 @@ public final class Invariants implements Witness {
     @Override
     public void served(SimNode node, NodeEffect.KeepServices told) {
         new ServiceChecks(world).check(node, told);
+    }
+
+    @Override
+    public void named(SimNode node, NodeEffect.KeepServices told, ServiceFacts facts) {
+        names.check(node, told, facts);
+    }
+
+    public NameChecks names() {
+        return names;
     }
 
     /** Whoever is known to be revoked is not listened to. */

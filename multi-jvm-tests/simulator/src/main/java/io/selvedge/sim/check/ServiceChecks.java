@@ -58,8 +58,7 @@ public record ServiceChecks(World world) {
         }
     }
 
-    private boolean isAlive(
-            ServiceSpec.Pod pod, int service, SimNode node, NodeEffect.KeepServices told) {
+    boolean isAlive(ServiceSpec.Pod pod, int service, SimNode node, NodeEffect.KeepServices told) {
         var address = Objects.requireNonNull(pod.address());
         var there = host(address).subject();
         var pair = new FilterResource.Pair(pods(node), pods(host(address)));
@@ -72,7 +71,7 @@ public record ServiceChecks(World world) {
                                 && health(told, there) == Health.CARRIES));
     }
 
-    private static Stream<LocalPods.Claim> claims(
+    static Stream<LocalPods.Claim> claims(
             NodeEffect.KeepServices told, Subject of, int service, IpAddress address) {
         return told.view().pods(of).entries().stream()
                 .filter(entry ->
@@ -81,7 +80,7 @@ public record ServiceChecks(World world) {
                 .map(LocalPods.Entry::claim);
     }
 
-    private static Health health(NodeEffect.KeepServices told, Subject peer) {
+    static Health health(NodeEffect.KeepServices told, Subject peer) {
         var probed = told.peers().get(peer);
         return probed == null ? Health.UNKNOWN : probed.health();
     }
@@ -139,7 +138,7 @@ public record ServiceChecks(World world) {
                 .toList();
     }
 
-    private SimNode host(IpAddress pod) {
+    SimNode host(IpAddress pod) {
         return world.nodes().get(pod.bytes().toArray()[2]);
     }
 

@@ -10,6 +10,7 @@ import io.selvedge.node.status.OperationLedger;
 import io.selvedge.node.status.StatusBoard;
 import io.selvedge.paths.Proofs;
 import io.selvedge.plan.service.LinkStates;
+import io.selvedge.plan.service.ServiceFacts;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -29,6 +30,7 @@ final class ServicesShell {
     private final Proofs proofs = new Proofs();
     private Map<Subject, LinkStates.Probed> probed = Map.of();
     private NodeEffect.@Nullable KeepServices told;
+    private @Nullable ServiceFacts facts;
     private long looks;
 
     ServicesShell(SimNode node, Consumer<NodeInput> core) {
@@ -42,6 +44,7 @@ final class ServicesShell {
                                 ledger,
                                 new StatusBoard(),
                                 core,
+                                now -> facts = now,
                                 node.clock(),
                                 node.clock()::steadyMillis));
     }
@@ -80,6 +83,12 @@ final class ServicesShell {
                         node.fuse().step();
                         lookAfter(keeper.look());
                         node.world().witness().served(node, Objects.requireNonNull(told));
+                        node.world()
+                                .witness()
+                                .named(
+                                        node,
+                                        Objects.requireNonNull(told),
+                                        Objects.requireNonNull(facts));
                     }
                 });
     }

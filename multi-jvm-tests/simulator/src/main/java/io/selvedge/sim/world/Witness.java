@@ -8,6 +8,7 @@ import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Bytes;
 import io.selvedge.node.core.NodeEffect;
 import io.selvedge.plan.Plan;
+import io.selvedge.plan.service.ServiceFacts;
 import java.util.List;
 
 /** Who watches a world, and throws {@link Broken} when it sees what must not be. */
@@ -40,6 +41,9 @@ public interface Witness {
 
     /** The node has brought its service rules to what it was told. */
     default void served(SimNode node, NodeEffect.KeepServices told) {}
+
+    /** The node answers names by these facts, having been told that. */
+    default void named(SimNode node, NodeEffect.KeepServices told, ServiceFacts facts) {}
 
     /** A datagram of one node led to something at another. */
     default void received(SimNode at, int from, List<FabricEffect> effects) {}

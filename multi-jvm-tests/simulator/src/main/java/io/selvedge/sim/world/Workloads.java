@@ -161,7 +161,7 @@ public final class Workloads {
                                 : ServiceSpec.Distribution.EVEN,
                         new TreeSet<>(),
                         new ServiceSpec.Options(
-                                selector(service), List.of(), false, false, false, "")),
+                                selector(service), List.of(), false, false, false, "", true)),
                 pods);
     }
 

@@ -17,12 +17,22 @@ final class AgentArguments {
     /** A kubelet can annotate its own Node, so nothing else gets near a command line. */
     private static final Map<String, Setting> KNOWN =
             Map.of(
-                    "log-level", new Setting("selvedge.log", "[0-9]"),
+                    "log-level",
+                    new Setting("selvedge.log", "[0-9]"),
                     "sync-period",
-                            new Setting("selvedge.node.reconcile.interval", "[1-9][0-9]{0,3}[smh]"),
-                    "auto-networking", new Setting("selvedge.node.lan.announce", "true|false"),
-                    "cni-bridge-name", new Setting("selvedge.node.cni.bridge", DEVICE),
-                    "dummy-interface-name", new Setting("selvedge.node.own-device", DEVICE));
+                    new Setting("selvedge.node.reconcile.interval", "[1-9][0-9]{0,3}[smh]"),
+                    "auto-networking",
+                    new Setting("selvedge.node.lan.announce", "true|false"),
+                    "enable-dns",
+                    new Setting("selvedge.node.dns.enabled", "true|false"),
+                    "dns-cluster-domain",
+                    new Setting(
+                            "selvedge.node.dns.domain",
+                            "[a-z][a-z0-9-]{0,30}(\\.[a-z0-9][a-z0-9-]{0,20}){1,3}"),
+                    "cni-bridge-name",
+                    new Setting("selvedge.node.cni.bridge", DEVICE),
+                    "dummy-interface-name",
+                    new Setting("selvedge.node.own-device", DEVICE));
 
     /** From which klog's levels are for debugging. */
     private static final int DEBUG = 4;

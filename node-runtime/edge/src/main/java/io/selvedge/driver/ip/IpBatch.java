@@ -100,8 +100,10 @@ record IpBatch(
                 first.add("link set dev " + name + " alias " + ALIAS + " up");
             }
             case IpResource.Address(var address, var device) -> {
-                var nodad = address.isV6() ? " nodad" : "";
-                first.add("address add " + address.asCidr() + " dev " + device + nodad);
+                // One of the link is for who asks for it, and the source of nothing else.
+                var how =
+                        address.isV6() ? " nodad" : address.isOfUseToOthers() ? "" : " scope host";
+                first.add("address add " + address.asCidr() + " dev " + device + how);
             }
             case IpResource.PodBridge(var name, var podCidrs) -> {
                 if (!bridges.containsKey(name)) {

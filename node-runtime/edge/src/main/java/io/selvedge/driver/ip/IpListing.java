@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -47,7 +48,9 @@ final class IpListing {
                 .flatMap(link -> {
                     var name = text(link, "ifname");
                     var device = Stream.<IpResource>of(new IpResource.Device(name));
-                    var addresses = globalAddresses(link).flatMap(entry -> address(entry, name));
+                    var addresses =
+                            addresses(link, Set.of("global", "host"))
+                                    .flatMap(entry -> address(entry, name));
                     return Stream.concat(
                             list(link, "flags").contains("UP") ? device : Stream.of(), addresses);
                 });
@@ -123,9 +126,14 @@ final class IpListing {
     }
 
     private static Stream<Map<String, Object>> globalAddresses(Map<String, Object> link) {
+        return addresses(link, Set.of("global"));
+    }
+
+    private static Stream<Map<String, Object>> addresses(
+            Map<String, Object> link, Set<String> scopes) {
         return list(link, "addr_info").stream()
                 .map(IpListing::object)
-                .filter(entry -> text(entry, "scope").equals("global"));
+                .filter(entry -> scopes.contains(text(entry, "scope")));
     }
 
     /** Of the main table, from {@code ip -j -d route show table all proto 83}. */

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.metrics;
 
+import io.selvedge.node.status.Naming;
 import io.selvedge.node.status.StatusBoard;
 import io.selvedge.paths.Health;
 import io.selvedge.paths.PeerHealth;
@@ -20,8 +21,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Answers what monitoring asks by HTTP: {@code /metrics}, {@code /healthz} (whether the process
- * lives), {@code /readyz} (whether the node carries). Answers nothing else, and changes nothing, so
- * that all who have a shell on the machine may ask. Thread-safe.
+ * lives), {@code /readyz} (whether the node carries, and answers names). Answers nothing else, and
+ * changes nothing, so that all who have a shell on the machine may ask. Thread-safe.
  */
 public final class HttpDoor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HttpDoor.class);
@@ -101,6 +102,9 @@ public final class HttpDoor implements AutoCloseable {
     }
 
     private String answer(Health health) {
+        if (health == Health.CARRIES && board.naming() instanceof Naming.Starting) {
+            return unavailable("carries, and answers no names yet\n");
+        }
         var word = word(health);
         return health == Health.CARRIES
                 ? answer("200 OK", WORDS, word + "\n")

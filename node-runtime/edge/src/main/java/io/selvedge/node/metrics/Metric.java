@@ -43,6 +43,20 @@ enum Metric {
     GOSSIP_BYTES_TOTAL(Type.COUNTER, "Bytes of the datagrams of gossip", "direction"),
     REFUSALS_TOTAL(Type.COUNTER, "What arrived by gossip and was not taken in", "reason"),
 
+    DNS_RESPONSES_TOTAL(
+            Type.COUNTER,
+            "Responses of the name server, by where they came from",
+            "origin",
+            "rcode"),
+    DNS_SHED_TOTAL(
+            Type.COUNTER,
+            "What the name server did not answer, or not properly, by reason",
+            "reason"),
+    DNS_UPSTREAM(
+            Type.GAUGE,
+            "1 for the state that an upstream is in, 0 for the others",
+            "upstream",
+            "state"),
     QUEUE_LENGTH(Type.GAUGE, "What waits in a queue", "queue"),
     QUEUE_SHED_TOTAL(Type.COUNTER, "What found no room in a queue, or lost it", "queue"),
     OUTBOX_OLDEST_TIMESTAMP_SECONDS(

@@ -2,12 +2,18 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.metrics;
 
+import io.selvedge.dns.message.Rcode;
+import io.selvedge.dns.resolve.DnsCounts;
+import io.selvedge.dns.resolve.Origin;
+import io.selvedge.dns.resolve.Upstreams;
+import io.selvedge.dns.server.NameServers;
 import io.selvedge.driver.nft.Count;
 import io.selvedge.driver.nft.Drops;
 import io.selvedge.fabric.gossip.Refusal;
 import io.selvedge.model.Cidr;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.status.Backlog;
+import io.selvedge.node.status.Naming;
 import io.selvedge.node.status.OperationLedger;
 import io.selvedge.node.status.StatusBoard;
 import io.selvedge.paths.Health;
@@ -55,6 +61,7 @@ public record NodeMetrics(
         tunnels(text);
         machine(text);
         gossip(text);
+        names(text);
         queues(text);
         text.family(Metric.CHANGE_TO_KERNEL_SECONDS).add(board.changes().toKernel());
         text.family(Metric.CHANGE_TO_CARRIES_SECONDS).add(board.changes().toCarries());
@@ -150,6 +157,31 @@ public record NodeMetrics(
         text.add(gossiped.receivedBytes(), "received");
         text.family(Metric.REFUSALS_TOTAL);
         each(text, Refusal.values(), fabric.refusals());
+    }
+
+    private void names(Exposition text) {
+        var served = board.naming() instanceof Naming.Served running ? running : null;
+        var counts = served == null ? new DnsCounts() : served.server().counts();
+        text.family(Metric.DNS_RESPONSES_TOTAL);
+        for (var origin : Origin.values()) {
+            for (var rcode : Rcode.values()) {
+                text.add(counts.of(origin, rcode), origin.toString(), rcode.name());
+            }
+        }
+        text.family(Metric.DNS_SHED_TOTAL);
+        for (var why : DnsCounts.Shed.values()) {
+            text.add(counts.of(why), why.toString());
+        }
+        text.family(Metric.DNS_UPSTREAM);
+        if (served != null) {
+            served.condition()
+                    .upstreams()
+                    .forEach((upstream, is) -> {
+                        for (var state : Upstreams.State.values()) {
+                            text.add(state == is, NameServers.text(upstream), state.toString());
+                        }
+                    });
+        }
     }
 
     private void queues(Exposition text) {

@@ -19,6 +19,7 @@ import io.selvedge.paths.Health;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.service.LinkStates;
 import io.selvedge.plan.service.PodTruth;
+import io.selvedge.plan.service.ServiceFacts;
 import io.selvedge.plan.service.StandingServices;
 import io.selvedge.plan.service.Surroundings;
 import java.io.IOException;
@@ -79,6 +80,7 @@ public final class ServiceKeeper {
      *
      * @param rules whether the node has any; it tells of its pods either way
      * @param core told what the node has to say
+     * @param names told what these are made of, before the rules take their time
      * @param millis of a clock that never jumps
      */
     public record Parts(
@@ -87,6 +89,7 @@ public final class ServiceKeeper {
             OperationLedger ledger,
             StatusBoard board,
             Consumer<NodeInput> core,
+            Consumer<ServiceFacts> names,
             InstantSource wall,
             LongSupplier millis) {}
 
@@ -149,11 +152,13 @@ public final class ServiceKeeper {
         if (now == null) {
             return RIVAL_MILLIS;
         }
+        var ways = links.at(millis);
+        parts.names().accept(new ServiceFacts(now.services(), now.view(), now.plan(), ways));
         var former = standing == null ? null : standing.around();
         var around =
                 now.services().isEmpty()
                         ? null
-                        : Surroundings.of(now.view(), now.plan(), links.at(millis), former);
+                        : Surroundings.of(now.view(), now.plan(), ways, former);
         long due = Math.min(links.due(millis), keepRules(now.services(), around, millis));
         if (around != null) {
             due =

@@ -16,6 +16,7 @@ import io.selvedge.node.core.NodeEffect;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.status.OperationLedger;
 import io.selvedge.node.status.StatusBoard;
+import io.selvedge.plan.service.ServiceFacts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -65,7 +66,8 @@ public final class ServicesActor extends AbstractBehavior<ServicesActor.Command>
             Path leases,
             OperationLedger ledger,
             StatusBoard board,
-            Consumer<NodeInput> core) {}
+            Consumer<NodeInput> core,
+            Consumer<ServiceFacts> names) {}
 
     private final TimerScheduler<Command> timers;
     private final Parts parts;
@@ -97,6 +99,7 @@ public final class ServicesActor extends AbstractBehavior<ServicesActor.Command>
                                 parts.ledger(),
                                 parts.board(),
                                 parts.core(),
+                                parts.names(),
                                 InstantSource.system(),
                                 () -> System.nanoTime() / 1_000_000));
     }

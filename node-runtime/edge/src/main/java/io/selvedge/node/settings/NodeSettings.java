@@ -78,6 +78,7 @@ public record NodeSettings(
 
     static NodeSettings of(Config config) {
         var _ = ServiceSettings.of(config);
+        var _ = NameSettings.of(config);
         return new NodeSettings(
                 required(config, "name"),
                 Path.of(required(config, "data-dir")),
@@ -106,6 +107,10 @@ public record NodeSettings(
         return ServiceSettings.of(all);
     }
 
+    public NameSettings names() {
+        return NameSettings.of(all);
+    }
+
     /** What a node with these roles takes from its settings for its plan. */
     public NodeDefaults defaults(Set<Role> roles) {
         return new NodeDefaults(
@@ -118,7 +123,8 @@ public record NodeSettings(
                 clusterPort,
                 roles.contains(Role.CLOUD) ? apiPort : 0,
                 hasIpv6(),
-                !roles.contains(Role.EDGE));
+                !roles.contains(Role.EDGE),
+                names().addresses().stream().filter(each -> !each.isV6() || hasIpv6()).toList());
     }
 
     private static boolean hasIpv6() {

@@ -119,6 +119,7 @@ public final class StatusBoard {
     private final ConcurrentSkipListMap<String, Supplier<Backlog>> queues =
             new ConcurrentSkipListMap<>();
     private volatile Reports reports = new Reports(null, null);
+    private volatile Naming naming = new Naming.Off();
     private volatile Fabric fabric = NOTHING;
     private volatile Serving serving = new Serving(Services.NONE, null, "");
     private volatile @Nullable Decided decided;
@@ -143,6 +144,14 @@ public final class StatusBoard {
 
     public void leave(Serving snapshot) {
         serving = snapshot;
+    }
+
+    public Naming naming() {
+        return naming;
+    }
+
+    public void leave(Naming snapshot) {
+        naming = snapshot;
     }
 
     /** Whose thread runs. */

@@ -5,16 +5,24 @@ package io.selvedge.node.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
 
+import io.selvedge.dns.message.DomainName;
+import io.selvedge.dns.resolve.ResolveSettings;
+import io.selvedge.dns.resolve.Upstreams;
+import io.selvedge.dns.server.DnsServer;
+import io.selvedge.dns.server.NameServers;
+import io.selvedge.dns.zone.ZoneSettings;
 import io.selvedge.driver.nft.Count;
 import io.selvedge.driver.nft.Drops;
 import io.selvedge.driver.nft.Strangers;
 import io.selvedge.fabric.gossip.Refusal;
+import io.selvedge.fabric.service.Services;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.paths.FpingProber.Use;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.status.Backlog;
+import io.selvedge.node.status.Naming;
 import io.selvedge.node.status.OperationLedger;
 import io.selvedge.node.status.StatusBoard;
 import io.selvedge.node.status.StatusBoard.Gossiped;
@@ -25,6 +33,7 @@ import io.selvedge.paths.PeerPath;
 import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.pki.TlsIdentity;
+import io.selvedge.plan.service.ServiceFacts;
 import io.selvedge.report.Outbox;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -94,6 +103,10 @@ class NodeMetricsTest {
         assertThat(scraped.family(Metric.TUNNELS).value("state=\"up\"")).isEqualTo(TUNNELS - 1);
         assertThat(scraped.family(Metric.TUNNELS).value("state=\"connecting\"")).isZero();
         assertThat(scraped.family(Metric.TUNNELS_BY_HEALTH).value("health=\"dead\"")).isOne();
+        assertThat(
+                        scraped.family(Metric.DNS_UPSTREAM)
+                                .value("upstream=\"10.0.0.53:53\",state=\"down\""))
+                .isOne();
         assertThat(scraped.family(Metric.TUNNEL_CARRIES).samples()).hasSize(TUNNELS);
         assertThat(scraped.family(Metric.TUNNEL_CARRIES).value("peer=\"edge0\"")).isZero();
         assertThat(scraped.family(Metric.PROBES_TOTAL).value("of=\"path\",result=\"lost\""))
@@ -150,6 +163,24 @@ class NodeMetricsTest {
             healths.put(peer, new PeerHealth(peer, health, 1, null));
         }
         var fabric = new SmallFabric("127.0.87.0/24", 1);
+        var facts = new ServiceFacts(Services.NONE, fabric.view(), fabric.plan(1), Map.of());
+        var zones = new ZoneSettings(DomainName.parse("cluster.local"), 30, List.of());
+        var settings =
+                new DnsServer.Settings(
+                        new ResolveSettings(zones, Map.of(), Duration.ZERO, false, 0, 0),
+                        enrolment,
+                        false,
+                        Duration.ZERO);
+        try (var server = new DnsServer(settings, facts, (_, _) -> {})) {
+            board.leave(
+                    new Naming.Served(
+                            server,
+                            zones.domain(),
+                            new DnsServer.Condition(
+                                    Map.of(),
+                                    Map.of(NameServers.parse("10.0.0.53"), Upstreams.State.DOWN),
+                                    false)));
+        }
         board.leave(new StatusBoard.Decided(fabric.view(), fabric.plan(1)));
         board.leave(new StatusBoard.Machine(fabric.plan(1), true));
         board.leave(new StatusBoard.Paths(paths, false));

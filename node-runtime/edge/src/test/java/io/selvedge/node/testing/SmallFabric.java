@@ -36,7 +36,17 @@ import java.util.stream.IntStream;
 public final class SmallFabric {
     public static final NodeDefaults DEFAULTS =
             new NodeDefaults(
-                    "ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 2552, true, false);
+                    "ipsec0",
+                    "ipsec1",
+                    "selvedge0",
+                    "cni0",
+                    7946,
+                    7948,
+                    2551,
+                    2552,
+                    true,
+                    false,
+                    List.of());
 
     private static final SecureRandom RANDOM = new SecureRandom();
 

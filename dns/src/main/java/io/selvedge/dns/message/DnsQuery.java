@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.dns.message;
+
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a client has sent, read where it lies. A door fills {@link #bytes} and has it {@link #read},
+ * for one query after the other. Owned by one thread.
+ */
+public final class DnsQuery {
+    /** Of a larger one the rest is not read, so that it is malformed. */
+    public static final int SIZE_MAX = 1_024;
+
+    /** What passes any path of IPv6 in one piece. */
+    public static final int UDP_MAX = 1_232;
+
+    private static final int UDP_MIN = 512;
+
+    private final byte[] bytes;
+    private int size;
+    private int questionEnd;
+    private int hash;
+    private int udpSize;
+    private boolean dnssec;
+    private byte @Nullable [] cookie;
+
+    public DnsQuery() {
+        this(new byte[SIZE_MAX]);
+    }
+
+    private DnsQuery(byte[] bytes) {
+        this.bytes = bytes;
+    }
+
+    /**
+     * A query that asks for recursion; {@code edns} for large answers, which {@code dnssec} needs.
+     */
+    public static byte[] write(int id, Asked asked, boolean edns) {
+        var name = asked.question().name().bytes();
+        var out =
+                ByteBuffer.allocate(
+                        DnsHeader.SIZE + name.length + 4 + (edns ? DnsHeader.OPT_SIZE : 0));
+        out.putShort((short) id)
+                .putShort(
+                        (short)
+                                (DnsHeader.RECURSION_DESIRED
+                                        | (asked.unchecked() ? DnsHeader.CHECKING_DISABLED : 0)));
+        out.putShort((short) 1).putInt(0).putShort((short) (edns ? 1 : 0));
+        out.put(name)
+                .putShort((short) asked.question().type())
+                .putShort((short) DnsHeader.CLASS_IN);
+        if (edns) {
+            out.put((byte) 0)
+                    .putShort((short) DnsType.OPT)
+                    .putShort((short) UDP_MAX)
+                    .putInt(asked.dnssec() ? DnsHeader.DNSSEC_OK : 0);
+        }
+        return out.array();
+    }
+
+    /** A question with the flags that bear on its answer: DO (RFC 3225) and CD (RFC 4035). */
+    public record Asked(Question question, boolean dnssec, boolean unchecked) {}
+
+    public byte[] bytes() {
+        return bytes;
+    }
+
+    /**
+     * Reads so many bytes, whatever they are. Gives the error to answer with, or {@code NOERROR};
+     * null for what gets no answer, as it may be one itself.
+     */
+    public @Nullable Rcode read(int length) {
+        size = length;
+        questionEnd = DnsHeader.SIZE;
+        udpSize = 0;
+        dnssec = false;
+        cookie = null;
+        if (length < DnsHeader.SIZE || (flags() & DnsHeader.RESPONSE) != 0) {
+            return null;
+        }
+        boolean asks = DnsHeader.get(bytes, 4) == 1 && readQuestion();
+        var rest =
+                asks && DnsHeader.get(bytes, 6) == 0 && DnsHeader.get(bytes, 8) == 0
+                        ? readAdditional()
+                        : Rcode.FORMERR;
+        return (flags() & DnsHeader.OPCODE) != 0 ? Rcode.NOTIMP : rest;
+    }
+
+    private boolean readQuestion() {
+        var in = bytes;
+        int at = DnsHeader.SIZE;
+        int sum = 0;
+        for (int end = Math.min(size, at + DomainName.SIZE_MAX); at < end; ) {
+            int length = in[at++];
+            if (length == 0 && at + 4 <= size) {
+                hash = 31 * sum + DnsHeader.get(in, at);
+                questionEnd = at + 4;
+                return true;
+            }
+            if (length <= 0 || length > DomainName.LABEL_MAX || at + length > end) {
+                return false;
+            }
+            for (int next = at + length; at < next; at++) {
+                sum = 131 * sum + (in[at] | 0x20);
+            }
+        }
+        return false;
+    }
+
+    private Rcode readAdditional() {
+        int at = questionEnd;
+        int count = DnsHeader.get(bytes, 10);
+        if (count == 0) {
+            return Rcode.NOERROR;
+        }
+        if (count > 1
+                || at + DnsHeader.OPT_SIZE > size
+                || bytes[at] != 0
+                || DnsHeader.get(bytes, at + 1) != DnsType.OPT) {
+            return Rcode.FORMERR;
+        }
+        udpSize = Math.clamp(DnsHeader.get(bytes, at + 3), UDP_MIN, UDP_MAX);
+        dnssec = (DnsHeader.get(bytes, at + 7) & DnsHeader.DNSSEC_OK) != 0;
+        int end = at + DnsHeader.OPT_SIZE + DnsHeader.get(bytes, at + 9);
+        if (bytes[at + 6] != 0) {
+            return Rcode.BADVERS;
+        }
+        return end <= size && readOptions(at + DnsHeader.OPT_SIZE, end)
+                ? Rcode.NOERROR
+                : Rcode.FORMERR;
+    }
+
+    private boolean readOptions(int from, int end) {
+        int at = from;
+        while (at + 4 <= end) {
+            int length = DnsHeader.get(bytes, at + 2);
+            int next = at + 4 + length;
+            if (next <= end && DnsHeader.get(bytes, at) == DnsHeader.COOKIE) {
+                if (length != 8 && (length < 16 || length > 40)) {
+                    return false;
+                } // RFC 7873, 5.2.2
+                cookie = Arrays.copyOfRange(bytes, at + 4, next);
+            }
+            at = next;
+        }
+        return at == end;
+    }
+
+    /** One that stays as it is, for an answer that takes its time. */
+    public DnsQuery copy() {
+        var copy = new DnsQuery(Arrays.copyOf(bytes, size));
+        var _ = copy.read(size);
+        return copy;
+    }
+
+    /** Null where it has none that can be read. */
+    public @Nullable Question question() {
+        return questionEnd == DnsHeader.SIZE ? null : new DnsReader(bytes).question(DnsHeader.SIZE);
+    }
+
+    /** Of one that was read without an error, as are those below. */
+    public Asked asked() {
+        return new Asked(
+                Objects.requireNonNull(question()),
+                dnssec,
+                (flags() & DnsHeader.CHECKING_DISABLED) != 0);
+    }
+
+    /** Whether it is of the class IN, and for no transfer of a zone. */
+    public boolean isOrdinary() {
+        int type = DnsHeader.get(bytes, questionEnd - 4);
+        return DnsHeader.get(bytes, questionEnd - 2) == DnsHeader.CLASS_IN
+                && type != DnsType.AXFR
+                && type != DnsType.IXFR;
+    }
+
+    /** Name and type, equal for all that ask the same in whatever case. */
+    public byte[] key() {
+        var key = Arrays.copyOfRange(bytes, DnsHeader.SIZE, questionEnd - 2);
+        for (int i = 0; i < key.length - 2; i++) {
+            key[i] = (byte) DomainName.lower(key[i]);
+        }
+        return key;
+    }
+
+    /** Equal for equal keys. */
+    public int hash() {
+        return hash;
+    }
+
+    /** Whether that is its {@link #key}; makes none where it is in lower case. */
+    public boolean has(byte[] key) {
+        if (key.length != questionEnd - 2 - DnsHeader.SIZE) {
+            return false;
+        }
+        var in = bytes;
+        int same = 0;
+        while (same < key.length && key[same] == in[DnsHeader.SIZE + same]) {
+            same++;
+        }
+        return same == key.length || Arrays.equals(key, key());
+    }
+
+    public int size() {
+        return size;
+    }
+
+    /** The largest response that its sender takes by UDP. */
+    public int udpLimit() {
+        return Math.max(udpSize, UDP_MIN);
+    }
+
+    /** The client's eight bytes, and the server's if it has any; null without the option. */
+    public byte @Nullable [] cookie() {
+        return cookie;
+    }
+
+    int flags() {
+        return DnsHeader.get(bytes, 2);
+    }
+
+    int questionEnd() {
+        return questionEnd;
+    }
+
+    boolean hasEdns() {
+        return udpSize != 0;
+    }
+
+    boolean wantsDnssec() {
+        return dnssec;
+    }
+}

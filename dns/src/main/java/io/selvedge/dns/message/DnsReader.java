@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.dns.message;
+
+import io.selvedge.model.Bytes;
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Reads one message from the front; throws as a {@link ByteBuffer} does where it is malformed. */
+final class DnsReader {
+    private final ByteBuffer in;
+
+    DnsReader(byte[] bytes) {
+        this.in = ByteBuffer.wrap(bytes);
+    }
+
+    static List<DomainName> namesOf(ResourceRecord record) {
+        var names = DnsType.names(record.type());
+        var reader = new DnsReader(record.rdata().toArray());
+        reader.in.position(names.after());
+        return Stream.generate(reader::name).limit(names.count()).toList();
+    }
+
+    Question question(int at) {
+        in.position(at);
+        return new Question(name(), in.getChar());
+    }
+
+    DnsResponse response() {
+        int flags = in.getChar(2);
+        int questions = in.getChar(4);
+        require(
+                (flags & (DnsHeader.RESPONSE | DnsHeader.OPCODE)) == DnsHeader.RESPONSE
+                        && questions <= 1);
+        in.position(DnsHeader.SIZE);
+        var question = questions == 0 ? null : question(DnsHeader.SIZE);
+        require(question == null || in.getChar() == DnsHeader.CLASS_IN);
+        var rcode = Rcode.of(flags & DnsHeader.RCODE);
+        if ((flags & DnsHeader.TRUNCATED) != 0) {
+            return new DnsResponse(in.getChar(0), true, question, Sections.empty(rcode));
+        }
+        boolean referral =
+                rcode == Rcode.NOERROR
+                        && in.getChar(6) == 0
+                        && (flags & (DnsHeader.AUTHORITATIVE | DnsHeader.RECURSION_AVAILABLE)) == 0;
+        return new DnsResponse(
+                in.getChar(0),
+                false,
+                question,
+                new Sections(
+                        referral ? Rcode.REFUSED : rcode,
+                        records(in.getChar(6)),
+                        records(in.getChar(8)),
+                        records(in.getChar(10))));
+    }
+
+    /** Those of other classes, and OPT, are of one hop. */
+    private List<ResourceRecord> records(int count) {
+        var records = new ArrayList<ResourceRecord>();
+        for (int i = 0; i < count; i++) {
+            var name = name();
+            int type = in.getChar();
+            int ofClass = in.getChar();
+            int ttl = in.getInt();
+            var rdata = rdata(type, in.getChar());
+            require(type != DnsType.OPT || ttl >>> 24 == 0);
+            if (ofClass == DnsHeader.CLASS_IN && type != DnsType.OPT) {
+                records.add(new ResourceRecord(name, type, Math.max(0, ttl), rdata));
+            }
+        }
+        return records;
+    }
+
+    private Bytes rdata(int type, int length) {
+        int end = in.position() + length;
+        var names = DnsType.names(type);
+        var out = new ByteArrayOutputStream();
+        out.writeBytes(take(names.after()));
+        for (int i = 0; i < names.count(); i++) {
+            out.writeBytes(name().bytes());
+        }
+        out.writeBytes(take(end - in.position()));
+        return Bytes.of(out.toByteArray());
+    }
+
+    private byte[] take(int length) {
+        require(length >= 0 && length <= in.remaining());
+        var bytes = new byte[length];
+        in.get(bytes);
+        return bytes;
+    }
+
+    private DomainName name() {
+        var labels = new ArrayList<String>();
+        int behind = -1;
+        for (int steps = 0, length = in.get() & 0xff; length != 0; length = in.get() & 0xff) {
+            require(++steps <= DomainName.SIZE_MAX);
+            if (length < DnsHeader.POINTER) {
+                labels.add(new String(take(length), StandardCharsets.ISO_8859_1));
+            } else {
+                int to = (length - DnsHeader.POINTER) << 8 | (in.get() & 0xff);
+                behind = behind < 0 ? in.position() : behind;
+                in.position(to);
+            }
+        }
+        in.position(behind < 0 ? in.position() : behind);
+        return new DomainName(labels);
+    }
+
+    private static void require(boolean condition) {
+        if (!condition) {
+            throw new IllegalArgumentException("malformed");
+        }
+    }
+}

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.dns.message;
+
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeSet;
+
+/** The numbers of types of records. Any from 0 to 65535 is forwarded (RFC 3597). */
+public final class DnsType {
+    public static final int A = 1;
+    public static final int NS = 2;
+    public static final int CNAME = 5;
+    public static final int SOA = 6;
+    public static final int PTR = 12;
+    public static final int HINFO = 13;
+    public static final int MX = 15;
+    public static final int TXT = 16;
+    public static final int AAAA = 28;
+    public static final int SRV = 33;
+    public static final int ANY = 255;
+    static final int OPT = 41;
+    static final int IXFR = 251;
+    static final int AXFR = 252;
+    private static final Map<String, Integer> NAMED =
+            Map.of(
+                    "A", A, "NS", NS, "CNAME", CNAME, "SOA", SOA, "PTR", PTR, "MX", MX, "TXT", TXT,
+                    "AAAA", AAAA, "SRV", SRV, "ANY", ANY);
+
+    private DnsType() {}
+
+    /**
+     * The names in the data of a type, which may come compressed (RFC 3597, 4).
+     *
+     * @param after so many bytes
+     * @param compressed whether they may be sent so
+     */
+    record Names(int after, int count, boolean compressed) {}
+
+    static Names names(int type) {
+        return switch (type) {
+            case NS, 3, 4, CNAME, 7, 8, 9, PTR -> new Names(0, 1, true);
+            case SOA, 14 -> new Names(0, 2, true);
+            case MX -> new Names(2, 1, true);
+            case 17 -> new Names(0, 2, false);
+            case 18, 21, 36 -> new Names(2, 1, false);
+            case 26 -> new Names(2, 2, false);
+            case SRV -> new Names(6, 1, false);
+            case 39 -> new Names(0, 1, false);
+            default -> new Names(0, 0, false);
+        };
+    }
+
+    public static String name(int type) {
+        return NAMED.entrySet().stream()
+                .filter(each -> each.getValue() == type)
+                .map(Map.Entry::getKey)
+                .findFirst()
+                .orElse("TYPE" + type);
+    }
+
+    /**
+     * What {@link #name} gives, in any case; an {@link IllegalArgumentException} says what there
+     * is.
+     */
+    public static int parse(String text) {
+        var name = text.toUpperCase(Locale.ROOT);
+        var type =
+                name.matches("TYPE[0-9]{1,4}")
+                        ? Integer.valueOf(name.substring("TYPE".length()))
+                        : NAMED.get(name);
+        if (type == null) {
+            throw new IllegalArgumentException(
+                    "'%s' is no type: write one of %s, or as TYPE65"
+                            .formatted(text, new TreeSet<>(NAMED.keySet())));
+        }
+        return type;
+    }
+}

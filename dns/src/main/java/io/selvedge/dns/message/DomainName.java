@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.dns.message;
+
+import io.selvedge.model.IpAddress;
+import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An absolute name, in lower case (RFC 4343).
+ *
+ * @param labels from the left, without the root's; a character stands for a byte
+ */
+public record DomainName(List<String> labels) {
+    public static final DomainName ROOT = new DomainName(List.of());
+    static final int LABEL_MAX = 63;
+    static final int SIZE_MAX = 255;
+    private static final DomainName REVERSE_V4 = parse("in-addr.arpa");
+    private static final DomainName REVERSE_V6 = parse("ip6.arpa");
+
+    public DomainName {
+        labels = labels.stream().map(DomainName::lower).toList();
+        if (!fit(labels)) {
+            throw new IllegalArgumentException(
+                    "'%s' is no name: a label has 1 to 63 characters, a name at most 253"
+                            .formatted(String.join(".", labels)));
+        }
+    }
+
+    /** With or without the last dot; an {@link IllegalArgumentException} says what is wrong. */
+    public static DomainName parse(String text) {
+        return new DomainName(split(text));
+    }
+
+    /** The same; null for what is no name. */
+    public static @Nullable DomainName tryParse(String text) {
+        return ROOT.below(split(text));
+    }
+
+    private static List<String> split(String text) {
+        var bare = text.endsWith(".") ? text.substring(0, text.length() - 1) : text;
+        return text.equals(".") ? List.of() : List.of(bare.split("\\.", -1));
+    }
+
+    /** Where the PTR record of an address is (RFC 1035, 3.5; RFC 3596, 2.5). */
+    public static DomainName reverse(IpAddress address) {
+        var labels = new ArrayList<String>();
+        for (byte each : address.bytes().toArray()) {
+            labels.addAll(
+                    address.isV6()
+                            ? List.of(
+                                    Integer.toHexString(each >> 4 & 15),
+                                    Integer.toHexString(each & 15))
+                            : List.of(String.valueOf(each & 0xff)));
+        }
+        return Objects.requireNonNull(
+                (address.isV6() ? REVERSE_V6 : REVERSE_V4).below(labels.reversed()));
+    }
+
+    /** The address whose {@link #reverse} it is; null for any other name. */
+    public @Nullable IpAddress reversed() {
+        boolean v6 = isIn(REVERSE_V6) && labels.size() == 32 + 2;
+        if (!v6 && !(isIn(REVERSE_V4) && labels.size() == 4 + 2)) {
+            return null;
+        }
+        var digits = labels.subList(0, labels.size() - 2).reversed();
+        try {
+            var address =
+                    v6
+                            ? IpAddress.of(HexFormat.of().parseHex(String.join("", digits)))
+                            : IpAddress.parse(String.join(".", digits));
+            return reverse(address).equals(this) ? address : null;
+        } catch (IllegalArgumentException none) {
+            return null;
+        }
+    }
+
+    /** With more labels before its own; null where that is no name. */
+    public @Nullable DomainName below(List<String> more) {
+        var all = new ArrayList<>(more);
+        all.addAll(labels);
+        return fit(all) ? new DomainName(all) : null;
+    }
+
+    /** Whether it is that name, or lies below it. */
+    public boolean isIn(DomainName zone) {
+        int more = labels.size() - zone.labels.size();
+        return more >= 0 && labels.subList(more, labels.size()).equals(zone.labels);
+    }
+
+    /** Its labels before those of a zone that it is in. */
+    public List<String> within(DomainName zone) {
+        return labels.subList(0, labels.size() - zone.labels.size());
+    }
+
+    /** Without compression. */
+    byte[] bytes() {
+        var out = new ByteArrayOutputStream();
+        for (var label : labels) {
+            out.write(label.length());
+            out.writeBytes(label.getBytes(StandardCharsets.ISO_8859_1));
+        }
+        out.write(0);
+        return out.toByteArray();
+    }
+
+    private static boolean fit(List<String> labels) {
+        int size = 1;
+        for (var label : labels) {
+            if (label.isEmpty() || label.length() > LABEL_MAX) {
+                return false;
+            }
+            size += 1 + label.length();
+        }
+        return size <= SIZE_MAX;
+    }
+
+    private static String lower(String label) {
+        var letters = label.toCharArray();
+        for (int i = 0; i < letters.length; i++) {
+            letters[i] = (char) lower(letters[i]);
+        }
+        return new String(letters);
+    }
+
+    static int lower(int letter) {
+        return letter >= 'A' && letter <= 'Z' ? letter | 0x20 : letter;
+    }
+
+    /** As a zone file has it, and so safe to print. */
+    @Override
+    public String toString() {
+        var text = new StringBuilder();
+        for (var label : labels) {
+            label.chars()
+                    .forEach(each ->
+                            text.append(
+                                    each > ' ' && each < 0x7f && each != '.' && each != '\\'
+                                            ? Character.toString(each)
+                                            : "\\%03d".formatted(each)));
+            text.append('.');
+        }
+        return labels.isEmpty() ? "." : text.toString();
+    }
+}

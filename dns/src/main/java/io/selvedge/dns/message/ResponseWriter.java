@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.dns.message;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Puts a query and an answer together, in a buffer that the next response takes again. Owned by one
+ * thread.
+ */
+public final class ResponseWriter {
+    /** The largest message, which is one of TCP. */
+    public static final int SIZE_MAX = 0xffff;
+
+    /** The option of an extended error (RFC 8914) that says "stale answer". */
+    private static final byte[] STALE = {0, 15, 0, 2, 0, 3};
+
+    private static final WireAnswer NOTHING = WireAnswer.empty(Rcode.NOERROR);
+
+    private final byte[] out = new byte[SIZE_MAX + 1];
+    private int turn;
+
+    /** What a response says of its server. */
+    public enum Stance {
+        /** The name is its own, and it would ask others. */
+        OWN(DnsHeader.AUTHORITATIVE | DnsHeader.RECURSION_AVAILABLE),
+        FORWARDED(DnsHeader.RECURSION_AVAILABLE),
+        /** The name is its own, and it asks nobody for this client. */
+        OWN_ALONE(DnsHeader.AUTHORITATIVE),
+        NONE(0);
+
+        private final int flags;
+
+        Stance(int flags) {
+            this.flags = flags;
+        }
+    }
+
+    public byte[] bytes() {
+        return out;
+    }
+
+    /**
+     * Gives the size of the response. Where it would pass the limit, the additional section goes
+     * first; then it is truncated behind the last answer that fits.
+     *
+     * @param limit at least the size of the query
+     * @param cookie left out where there is no room for it
+     */
+    public int write(
+            DnsQuery query, WireAnswer answer, Stance stance, int limit, byte @Nullable [] cookie) {
+        int start = query.questionEnd();
+        int opt = query.hasEdns() ? DnsHeader.OPT_SIZE + (answer.stale ? STALE.length : 0) : 0;
+        var baked = cookie != null && start + opt + 4 + cookie.length <= limit ? cookie : null;
+        int room = limit - start - opt - (baked == null ? 0 : 4 + baked.length);
+        int needed = answer.answers + answer.authorities;
+        int records = answer.body.length <= room ? answer.records : fitting(answer, needed, room);
+        int answers = Math.min(records, answer.answers);
+        int authorities = Math.min(records, needed) - answers;
+        System.arraycopy(query.bytes(), 0, out, 0, start);
+        DnsHeader.put(
+                out,
+                2,
+                DnsHeader.RESPONSE
+                        | stance.flags
+                        | (query.flags()
+                                & (DnsHeader.OPCODE
+                                        | DnsHeader.RECURSION_DESIRED
+                                        | DnsHeader.CHECKING_DISABLED))
+                        | (records < needed || answer.partial ? DnsHeader.TRUNCATED : 0)
+                        | (answer.rcode().number() & DnsHeader.RCODE));
+        DnsHeader.put(out, 4, start == DnsHeader.SIZE ? 0 : 1);
+        DnsHeader.put(out, 6, answers);
+        DnsHeader.put(out, 8, authorities);
+        DnsHeader.put(out, 10, records - answers - authorities + (opt == 0 ? 0 : 1));
+        copy(answer, start);
+        int end = start + answer.end(records);
+        return opt == 0 ? end : edns(end, query, answer, baked);
+    }
+
+    /** Gives the size of a response that only says to ask by TCP. */
+    public int truncate(DnsQuery query) {
+        int size = write(query, NOTHING, Stance.NONE, query.size(), null);
+        DnsHeader.put(out, 2, DnsHeader.get(out, 2) | DnsHeader.TRUNCATED);
+        return size;
+    }
+
+    private static int fitting(WireAnswer answer, int most, int room) {
+        int records = 0;
+        while (records < most && answer.end(records + 1) <= room) {
+            records++;
+        }
+        return records;
+    }
+
+    private void copy(WireAnswer answer, int to) {
+        System.arraycopy(answer.body, 0, out, to, answer.body.length);
+        if (answer.alike > 1) {
+            // Not one after the other: a client that asks for two names by turns would always get
+            // the same.
+            turn = turn * 1_664_525 + 1_013_904_223;
+            int all = answer.end(answer.alike);
+            int passed = answer.end((turn >>> 16) % answer.alike);
+            System.arraycopy(answer.body, passed, out, to, all - passed);
+            System.arraycopy(answer.body, 0, out, to + all - passed, passed);
+        }
+    }
+
+    private int edns(int start, DnsQuery query, WireAnswer answer, byte @Nullable [] cookie) {
+        out[start] = 0;
+        int at = DnsHeader.put(out, start + 1, DnsType.OPT);
+        at = DnsHeader.put(out, at, DnsQuery.UDP_MAX);
+        at = DnsHeader.put(out, at, answer.rcode().number() >> 4 << 8);
+        at = DnsHeader.put(out, at, query.wantsDnssec() ? DnsHeader.DNSSEC_OK : 0) + 2;
+        if (cookie != null) {
+            at =
+                    append(
+                            DnsHeader.put(
+                                    out, DnsHeader.put(out, at, DnsHeader.COOKIE), cookie.length),
+                            cookie);
+        }
+        if (answer.stale) {
+            at = append(at, STALE);
+        }
+        DnsHeader.put(out, start + DnsHeader.OPT_SIZE - 2, at - start - DnsHeader.OPT_SIZE);
+        return at;
+    }
+
+    private int append(int at, byte[] bytes) {
+        System.arraycopy(bytes, 0, out, at, bytes.length);
+        return at + bytes.length;
+    }
+}

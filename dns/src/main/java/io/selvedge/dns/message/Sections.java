@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.dns.message;
+
+import java.util.List;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+
+/** What a response says, whoever has asked. */
+public record Sections(
+        Rcode rcode,
+        List<ResourceRecord> answers,
+        List<ResourceRecord> authority,
+        List<ResourceRecord> additional) {
+    public Sections {
+        answers = List.copyOf(answers);
+        authority = List.copyOf(authority);
+        additional = List.copyOf(additional);
+    }
+
+    public static Sections empty(Rcode rcode) {
+        return new Sections(rcode, List.of(), List.of(), List.of());
+    }
+
+    /** With the aliases that have led to these answers. */
+    public Sections after(List<ResourceRecord> aliases) {
+        return new Sections(
+                rcode,
+                Stream.concat(aliases.stream(), answers.stream()).toList(),
+                authority,
+                additional);
+    }
+
+    public Sections with(UnaryOperator<ResourceRecord> change) {
+        return new Sections(
+                rcode,
+                answers.stream().map(change).toList(),
+                authority.stream().map(change).toList(),
+                additional.stream().map(change).toList());
+    }
+
+    public List<ResourceRecord> all() {
+        return Stream.of(answers, authority, additional).flatMap(List::stream).toList();
+    }
+}

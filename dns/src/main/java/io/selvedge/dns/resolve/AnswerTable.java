@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.dns.resolve;
+
+import io.selvedge.dns.message.DnsQuery;
+import io.selvedge.dns.message.WireAnswer;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The answers of our zones that were asked for since these last changed, found without making an
+ * object. Whatever is asked, it takes some megabytes at most, and a look some steps.
+ */
+final class AnswerTable {
+    private static final int SLOTS_MIN = 1 << 6;
+    private static final int SLOTS_MAX = 1 << 16;
+    private static final int STEPS = 8;
+    private static final int WEIGHT_MAX = 4 << 20;
+
+    private @Nullable Slot[] slots = new Slot[SLOTS_MIN];
+    private int count;
+    private int weight;
+
+    private static final class Slot {
+        final int hash;
+        final byte[] key;
+        final WireAnswer answer;
+
+        Slot(DnsQuery query, WireAnswer answer) {
+            this.hash = query.hash();
+            this.key = query.key();
+            this.answer = answer;
+        }
+    }
+
+    @Nullable WireAnswer get(DnsQuery query) {
+        int hash = query.hash();
+        for (int step = 0; step < STEPS; step++) {
+            var slot = slots[place(hash, step)];
+            if (slot == null) {
+                return null;
+            }
+            if (slot.hash == hash && query.has(slot.key)) {
+                return slot.answer;
+            }
+        }
+        return null;
+    }
+
+    void put(DnsQuery query, WireAnswer answer) {
+        if (weight > WEIGHT_MAX) {
+            clear();
+        }
+        if (++count > slots.length / 3 && slots.length < SLOTS_MAX) {
+            var former = slots;
+            slots = new Slot[2 * former.length];
+            Stream.of(former).filter(Objects::nonNull).forEach(this::put);
+        }
+        var slot = new Slot(query, answer);
+        weight += slot.key.length + answer.weight();
+        put(slot);
+    }
+
+    /** Where all its places are taken, it takes the last. */
+    private void put(Slot slot) {
+        int step = 0;
+        while (step < STEPS - 1 && slots[place(slot.hash, step)] != null) {
+            step++;
+        }
+        slots[place(slot.hash, step)] = slot;
+    }
+
+    void clear() {
+        slots = new Slot[SLOTS_MIN];
+        count = 0;
+        weight = 0;
+    }
+
+    private int place(int hash, int step) {
+        return (((hash * 0x9e3779b9) >>> 16) + step) & (slots.length - 1);
+    }
+}

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.dns.resolve;
+
+import io.selvedge.dns.message.DnsQuery;
+import io.selvedge.dns.message.Question;
+import io.selvedge.dns.message.Rcode;
+import io.selvedge.model.IpAddress;
+import java.util.ArrayDeque;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The last responses, kept only while somebody looks at them. Owned by the responder's thread. */
+public final class QueryLog {
+    private static final int ENTRIES_MAX = 500;
+    private static final long LOOK_MILLIS = 3_000;
+
+    private final Outside outside;
+    private final ArrayDeque<Entry> entries = new ArrayDeque<>();
+    private boolean watched;
+    private long until;
+    private long next;
+
+    /**
+     * One response.
+     *
+     * @param number grows by one with each, so that a gap shows
+     * @param question null where none could be read
+     */
+    public record Entry(
+            long number,
+            IpAddress client,
+            boolean tcp,
+            @Nullable Question question,
+            Rcode rcode,
+            Origin origin) {}
+
+    QueryLog(Outside outside) {
+        this.outside = outside;
+    }
+
+    /** Those from a number on; has more kept for some seconds. */
+    public List<Entry> from(long number) {
+        expire();
+        watched = true;
+        until = outside.millis() + LOOK_MILLIS;
+        return entries.stream().filter(each -> each.number() >= number).toList();
+    }
+
+    void add(DnsQuery query, Asker asker, Rcode rcode, Origin origin) {
+        expire();
+        if (watched) {
+            entries.addLast(
+                    new Entry(
+                            next++,
+                            asker.client().address(),
+                            asker.isStream(),
+                            query.question(),
+                            rcode,
+                            origin));
+            if (entries.size() > ENTRIES_MAX) {
+                entries.removeFirst();
+            }
+        }
+    }
+
+    private void expire() {
+        if (watched && outside.millis() > until) {
+            watched = false;
+            entries.clear();
+        }
+    }
+}

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.dns.resolve;
+
+import java.util.Arrays;
+
+/**
+ * How many responses each pod, and each network of strangers, has had in this second. Its memory is
+ * fixed: those who share a place share a limit.
+ */
+final class ResponseRates {
+    private static final int PLACES = 1 << 12;
+
+    private final Outside outside;
+    private final long salt;
+    private final int[] counts = new int[2 * PLACES];
+    private long second;
+
+    ResponseRates(Outside outside) {
+        this.outside = outside;
+        this.salt = outside.random() | 1;
+    }
+
+    /** Counts one, and gives its number, from 1. */
+    int count(Asker.Client client) {
+        long now = outside.millis() / 1_000;
+        if (now != second) {
+            second = now;
+            Arrays.fill(counts, 0);
+        }
+        var bytes = client.address().bytes().toArray();
+        long hash = 0;
+        for (int i = 0; i < (client.own() ? bytes.length : client.address().isV6() ? 7 : 3); i++) {
+            hash = (hash + (bytes[i] & 0xff) + 1) * salt;
+        }
+        return ++counts[(int) (hash >>> 52) + (client.own() ? PLACES : 0)];
+    }
+}

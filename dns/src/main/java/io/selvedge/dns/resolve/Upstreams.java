@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.dns.resolve;
+
+import io.selvedge.dns.message.DomainName;
+import java.net.InetSocketAddress;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The servers that know other names, and how each fares. Owned by the responder's thread. */
+public final class Upstreams {
+    private static final int FAILURES = 2;
+    private static final long DOWN_MILLIS = 30_000;
+    private static final long LOOP_MILLIS = 60_000;
+
+    private final Map<DomainName, List<InetSocketAddress>> forwards;
+    private final Outside outside;
+    private final Map<InetSocketAddress, Upstream> known = new HashMap<>();
+    private List<InetSocketAddress> ofHost = List.of();
+
+    /** From the best to the worst. */
+    public enum State {
+        UP,
+        /** It is asked after the others. */
+        DOWN,
+        /** It sends our queries back to us, and is not asked. */
+        LOOPS;
+
+        @Override
+        public String toString() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    /** One server. */
+    final class Upstream {
+        private final InetSocketAddress address;
+        private int failures;
+        private long failedAt;
+        private long loopsUntil = Long.MIN_VALUE;
+        private long probeDue = Long.MIN_VALUE;
+        private @Nullable DomainName probe;
+
+        private Upstream(InetSocketAddress address) {
+            this.address = address;
+        }
+
+        InetSocketAddress address() {
+            return address;
+        }
+
+        State state() {
+            long now = outside.millis();
+            return now < loopsUntil
+                    ? State.LOOPS
+                    : failures >= FAILURES && now < failedAt + DOWN_MILLIS ? State.DOWN : State.UP;
+        }
+
+        void answered() {
+            failures = 0;
+        }
+
+        void failed() {
+            failures = Math.min(FAILURES, failures + 1);
+            failedAt = outside.millis();
+        }
+
+        /** A name that nobody else asks for, if it is time to see whether that comes back. */
+        @Nullable DomainName probe(DomainName asked) {
+            if (outside.millis() < probeDue) {
+                return null;
+            }
+            probeDue = outside.millis() + LOOP_MILLIS;
+            probe =
+                    zoneOf(asked)
+                            .below(List.of("selvedge-loop-" + Long.toHexString(outside.random())));
+            return probe;
+        }
+    }
+
+    Upstreams(Map<DomainName, List<InetSocketAddress>> forwards, Outside outside) {
+        this.forwards = forwards;
+        this.outside = outside;
+    }
+
+    /** Takes those of the host's resolv.conf. */
+    public void ofHost(List<InetSocketAddress> servers) {
+        ofHost = List.copyOf(servers);
+        known.keySet().retainAll(all());
+    }
+
+    /** Who may be asked for a name, in their order but for those that are down. */
+    List<Upstream> of(DomainName name) {
+        return named(name).stream()
+                .map(this::upstream)
+                .filter(each -> each.state() != State.LOOPS)
+                .sorted(Comparator.comparing(Upstream::state))
+                .toList();
+    }
+
+    /** As they are set for a name. */
+    public List<InetSocketAddress> named(DomainName name) {
+        return forwards.getOrDefault(zoneOf(name), ofHost);
+    }
+
+    /** Whether its zone has some of its own. */
+    boolean hasOwn(DomainName name) {
+        return !zoneOf(name).equals(DomainName.ROOT);
+    }
+
+    /** Whether it is one of our own probes, whose upstream loops then. */
+    boolean isProbe(DomainName name) {
+        for (var each : known.values()) {
+            if (name.equals(each.probe)) {
+                each.loopsUntil = outside.millis() + LOOP_MILLIS;
+                return true;
+            }
+        }
+        return false;
+    }
+
+    public Map<InetSocketAddress, State> states() {
+        var states = new LinkedHashMap<InetSocketAddress, State>();
+        all().forEach(each -> states.put(each, upstream(each).state()));
+        return states;
+    }
+
+    private List<InetSocketAddress> all() {
+        return Stream.concat(Stream.of(named(DomainName.ROOT)), forwards.values().stream())
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    private Upstream upstream(InetSocketAddress address) {
+        return known.computeIfAbsent(address, Upstream::new);
+    }
+
+    private DomainName zoneOf(DomainName name) {
+        return forwards.keySet().stream()
+                .filter(name::isIn)
+                .max(Comparator.comparingInt(zone -> zone.labels().size()))
+                .orElse(DomainName.ROOT);
+    }
+}

@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.dns.server;
+
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.PooledByteBufAllocator;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
+import io.netty.channel.FixedRecvByteBufAllocator;
+import io.netty.channel.IoEventLoop;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.epoll.Epoll;
+import io.netty.channel.epoll.EpollDatagramChannel;
+import io.netty.channel.epoll.EpollIoHandler;
+import io.netty.channel.epoll.EpollServerSocketChannel;
+import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.SocketProtocolFamily;
+import io.netty.channel.socket.nio.NioDatagramChannel;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.util.ResourceLeakDetector;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import io.selvedge.dns.message.DnsQuery;
+import java.io.IOException;
+import java.net.Inet6Address;
+import java.net.InetSocketAddress;
+import java.nio.channels.spi.SelectorProvider;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/**
+ * One thread of Netty, and the sockets that it serves: by its native epoll(7), or else the JDK's.
+ */
+final class Sockets implements AutoCloseable {
+    private static final int PAGE = 8 << 10;
+    static final int RECEIVE_BUFFER = 1 << 20;
+
+    /** Netty's own takes 4 MB at a time; this one 256 kB. */
+    private final ByteBufAllocator allocator =
+            new PooledByteBufAllocator(true, 0, 1, PAGE, 5, 64, 4, false);
+
+    private final boolean epoll;
+    private final MultiThreadIoEventLoopGroup group;
+    private final IoEventLoop loop;
+
+    /** A socket that listens. */
+    interface Listening {
+        void end();
+    }
+
+    /**
+     * @param batching whether epoll is taken where its library can be loaded
+     */
+    Sockets(boolean batching) {
+        ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
+        this.epoll = batching && Epoll.isAvailable();
+        this.group =
+                new MultiThreadIoEventLoopGroup(
+                        1,
+                        new DefaultThreadFactory("dns", true),
+                        epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+        this.loop = group.next();
+    }
+
+    boolean isBatching() {
+        return epoll;
+    }
+
+    EventLoop loop() {
+        return loop;
+    }
+
+    /** On the thread, as are those below. */
+    Listening listenUdp(DnsServer.Door door, Reception reception) throws IOException {
+        var at = door.address();
+        // Beside a dnsmasq of the host, which listens on all addresses; at a port of root's alone,
+        // or any user could take ours.
+        boolean shared = at.getPort() == NameServers.PORT;
+        if (epoll) {
+            return BatchDoor.open(door, shared, reception, loop);
+        }
+        var channel = datagrams(at, DnsQuery.SIZE_MAX);
+        channel.config().setOption(ChannelOption.SO_RCVBUF, RECEIVE_BUFFER);
+        channel.config().setOption(ChannelOption.SO_REUSEADDR, shared);
+        return bind(register(channel, new UdpDoor(reception, door.open())), at);
+    }
+
+    /** {@code accepted} is given each connection before it is read. */
+    Listening listenTcp(InetSocketAddress at, Function<Channel, ChannelHandler> accepted)
+            throws IOException {
+        Channel channel =
+                epoll
+                        ? new EpollServerSocketChannel(family(at))
+                        : new NioServerSocketChannel(SelectorProvider.provider(), family(at));
+        return bind(
+                register(
+                        channel,
+                        new ChannelInboundHandlerAdapter() {
+                            @Override
+                            public void channelRead(ChannelHandlerContext context, Object message) {
+                                var connection = (Channel) message;
+                                connection
+                                        .config()
+                                        .setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
+                                register(connection, accepted.apply(connection));
+                            }
+                        }),
+                at);
+    }
+
+    private static Listening bind(Channel channel, InetSocketAddress at) throws IOException {
+        Listening listening =
+                () -> {
+                    var _ = channel.close();
+                };
+        var binding = channel.bind(at);
+        if (!binding.isSuccess()) {
+            listening.end();
+            throw new IOException(binding.cause().getMessage(), binding.cause());
+        }
+        return listening;
+    }
+
+    /**
+     * @param size of the largest datagram that is taken whole
+     */
+    Channel datagrams(InetSocketAddress peer, int size) {
+        Channel channel =
+                epoll
+                        ? new EpollDatagramChannel(family(peer))
+                        : new NioDatagramChannel(family(peer));
+        channel.config()
+                .setRecvByteBufAllocator(
+                        new FixedRecvByteBufAllocator(size).maxMessagesPerRead(16));
+        return channel;
+    }
+
+    Channel stream(InetSocketAddress peer) {
+        return epoll
+                ? new EpollSocketChannel(family(peer))
+                : new NioSocketChannel(SelectorProvider.provider(), family(peer));
+    }
+
+    Channel register(Channel channel, ChannelHandler... handlers) {
+        channel.config().setAllocator(allocator);
+        channel.pipeline().addLast(handlers);
+        var _ = loop().register(channel);
+        return channel;
+    }
+
+    static SocketProtocolFamily family(InetSocketAddress address) {
+        return address.getAddress() instanceof Inet6Address
+                ? SocketProtocolFamily.INET6
+                : SocketProtocolFamily.INET;
+    }
+
+    @Override
+    public void close() {
+        var _ =
+                group.shutdownGracefully(0, 1, TimeUnit.SECONDS)
+                        .awaitUninterruptibly(2, TimeUnit.SECONDS);
+    }
+}

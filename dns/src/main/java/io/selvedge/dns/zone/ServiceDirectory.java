@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.dns.zone;
+
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.plan.service.Listed;
+import io.selvedge.plan.service.ServiceFacts;
+import io.selvedge.plan.service.StandingServices;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The services of one moment, as names need them. Owned by one thread. */
+final class ServiceDirectory {
+    /** A large service is asked for by the name of each of its pods, and costly to read. */
+    private static final int KEPT_MAX = 8;
+
+    private static final Pattern ZEROS = Pattern.compile("(^|:)0(:0)+(:|$)");
+
+    private final ServiceFacts facts;
+    private final Map<String, Entry> kept = new HashMap<>();
+    private @Nullable StandingServices standing;
+
+    ServiceDirectory(ServiceFacts facts) {
+        this.facts = facts;
+    }
+
+    /** A service; its endpoints are looked at when somebody asks for them. */
+    final class Entry {
+        private final ServiceSpec spec;
+        private final Map<Boolean, List<Listed>> listed = new HashMap<>();
+        private @Nullable Map<String, List<Listed>> byHostname;
+
+        private Entry(ServiceSpec spec) {
+            this.spec = spec;
+        }
+
+        ServiceSpec spec() {
+            return spec;
+        }
+
+        boolean isHeadless() {
+            return spec.clusterIps().isEmpty();
+        }
+
+        /**
+         * @param nearest whether the near ones come first in any case
+         */
+        List<Listed> endpoints(boolean nearest) {
+            return listed.computeIfAbsent(
+                    nearest,
+                    _ -> {
+                        var all = standing();
+                        var planner = all == null ? null : all.planner(spec.id());
+                        return planner == null ? List.of() : planner.listed(nearest);
+                    });
+        }
+
+        List<Listed> endpoints(String hostname) {
+            if (byHostname == null) {
+                byHostname =
+                        endpoints(false).stream()
+                                .collect(
+                                        Collectors.groupingBy(
+                                                each -> hostname(each).toLowerCase(Locale.ROOT)));
+            }
+            return byHostname.getOrDefault(hostname, List.of());
+        }
+    }
+
+    /** Its own, or else its address with dashes. */
+    static String hostname(Listed endpoint) {
+        var own = endpoint.candidate().pod().traits().hostname();
+        return own.isEmpty() ? dashed(endpoint.candidate().address()) : own;
+    }
+
+    /** Of IPv6 as RFC 5952 shortens it, and with no dash at its end. */
+    private static String dashed(IpAddress address) {
+        var text = address.toString();
+        if (!address.isV6()) {
+            return text.replace('.', '-');
+        }
+        var zeros =
+                ZEROS.matcher(text)
+                        .results()
+                        .max(
+                                Comparator.comparingLong(run ->
+                                        run.group().chars().filter(each -> each == '0').count()));
+        var shortened =
+                zeros.map(run ->
+                                text.substring(0, run.start())
+                                        + "::"
+                                        + (run.end() == text.length()
+                                                ? "0"
+                                                : text.substring(run.end())))
+                        .orElse(text);
+        return shortened.replace(':', '-');
+    }
+
+    @Nullable Entry find(String namespace, String name) {
+        return find(namespace + "/" + name);
+    }
+
+    private @Nullable Entry find(String id) {
+        var entry = kept.get(id);
+        var believed = entry == null ? facts.services().get(id) : null;
+        if (believed != null) {
+            if (kept.size() == KEPT_MAX) {
+                kept.clear();
+            }
+            entry = new Entry(believed.spec());
+            kept.put(id, entry);
+        }
+        return entry;
+    }
+
+    boolean hasNamespace(String namespace) {
+        return facts.services().hasNamespace(namespace);
+    }
+
+    /** All that may have a name for an address. */
+    List<Entry> perhapsAt(IpAddress address) {
+        var ids = facts.services().perhapsAt(address);
+        var all = standing();
+        ids.addAll(all == null ? Set.of() : all.claimedAt(address));
+        return ids.stream().map(this::find).filter(Objects::nonNull).toList();
+    }
+
+    /** Whether it is of pods or services, so that no upstream knows it. */
+    boolean isOfCluster(IpAddress address) {
+        var settings = facts.view().settings();
+        return settings != null
+                && Stream.of(settings.payload().clusterCidrs(), settings.payload().serviceCidrs())
+                        .flatMap(Set::stream)
+                        .anyMatch(range -> range.contains(address));
+    }
+
+    String cluster() {
+        return facts.plan().self().cluster();
+    }
+
+    private @Nullable StandingServices standing() {
+        standing = standing == null ? facts.standing() : standing;
+        return standing;
+    }
+}

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.dns.zone;
+
+import io.selvedge.dns.message.DomainName;
+import io.selvedge.dns.message.Question;
+import io.selvedge.dns.message.Rcode;
+import io.selvedge.dns.message.Sections;
+import io.selvedge.plan.service.ServiceFacts;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * All that a node answers for itself at one moment: the cluster's domain, {@code global}, and the
+ * reverse names of the cluster's addresses. It never fails, and asks nobody. Owned by one thread.
+ */
+public final class Zones {
+    private static final int ALIASES_MAX = 8;
+
+    private final ZoneSettings settings;
+    private final ClusterZone cluster;
+    private final GlobalZone global;
+
+    public Zones(ZoneSettings settings, ServiceFacts facts) {
+        var directory = new ServiceDirectory(facts);
+        this.settings = settings;
+        this.cluster = new ClusterZone(settings, directory);
+        this.global = new GlobalZone(directory);
+    }
+
+    /**
+     * Null for a name of others. Aliases are followed as far as they stay here, or until they come
+     * round.
+     */
+    public @Nullable ZoneAnswer answer(Question question) {
+        var first = step(question);
+        if (first == null || first.alias() == null) {
+            return first;
+        }
+        var seen = new HashSet<>(Set.of(question.name()));
+        var last = first;
+        var sections = first.sections();
+        while (last.alias() != null && seen.add(last.alias()) && seen.size() <= ALIASES_MAX) {
+            var next = step(new Question(last.alias(), question.type()));
+            if (next == null) {
+                return new ZoneAnswer(sections, 0, first.rule(), List.of(), last.alias());
+            }
+            sections = next.sections().after(sections.answers());
+            last = next;
+        }
+        return new ZoneAnswer(
+                sections,
+                0,
+                first.rule() + "; " + (last.alias() == null ? last.rule() : "that leads to no end"),
+                last.endpoints(),
+                null);
+    }
+
+    /**
+     * For what a search path makes of a name of ours, as {@code till.shop.svc.cluster.local.lan};
+     * else null. Pods ask for that first, and some give up when it fails.
+     */
+    public @Nullable ZoneAnswer searched(DomainName name) {
+        for (var zone : List.of(settings.domain(), ZoneSettings.GLOBAL)) {
+            for (var kind : List.of("svc", "pod")) {
+                if (Collections.indexOfSubList(
+                                name.labels(),
+                                Objects.requireNonNull(zone.below(List.of(kind))).labels())
+                        > 1) {
+                    return new ZoneAnswer(
+                            Sections.empty(Rcode.NXDOMAIN),
+                            0,
+                            "a search path has made this of a name of the cluster",
+                            List.of(),
+                            null);
+                }
+            }
+        }
+        return null;
+    }
+
+    private @Nullable ZoneAnswer step(Question question) {
+        var name = question.name();
+        var zone = name.isIn(settings.domain()) ? settings.domain() : ZoneSettings.GLOBAL;
+        if (!name.isIn(zone)) {
+            var address = name.reversed();
+            return address == null ? null : cluster.reverse(question, address);
+        }
+        var asking = new ZoneQuestion(question, zone, settings.ttl());
+        var labels = name.within(zone);
+        if (labels.equals(ZoneQuestion.SERVER)) {
+            return asking.addresses("this server", settings.addresses());
+        }
+        if (labels.equals(List.of(ZoneQuestion.SERVER.getLast()))) {
+            return asking.empty("the server's name lies below it");
+        }
+        return zone.equals(ZoneSettings.GLOBAL) ? global.answer(asking) : cluster.answer(asking);
+    }
+}

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.dns.resolve;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.dns.message.DnsQuery;
+import io.selvedge.dns.message.DnsResponse;
+import io.selvedge.dns.message.DnsType;
+import io.selvedge.dns.zone.Named;
+import java.util.Arrays;
+import java.util.Objects;
+import java.util.Random;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import org.xbill.DNS.CookieOption;
+
+/**
+ * Whatever clients and upstreams send: messages of theirs with some bytes changed, or cut short.
+ */
+class HostileBytesProperties {
+    private static final int EACH = 300;
+
+    @Property(tries = 50)
+    void aQueryGetsOneSoundResponseAtMostAndAStrangerNoMoreBytesThanHeSent(@ForAll long seed) {
+        var random = new Random(seed);
+        var world = new PlayedOutside(false, 0);
+        world.has(Named.crowd("till", 40));
+        for (int i = 0; i < EACH; i++) {
+            var query =
+                    DnsJava.query(
+                            "till.shop.svc." + (random.nextBoolean() ? "global" : "cluster.local"),
+                            random.nextBoolean() ? DnsType.A : DnsType.SRV);
+            var bytes =
+                    near(
+                            (random.nextBoolean()
+                                            ? query
+                                            : DnsJava.edns(
+                                                    query,
+                                                    4096,
+                                                    new CookieOption(new byte[8], new byte[16])))
+                                    .toWire(),
+                            random);
+            var client = random.nextBoolean() ? PlayedOutside.POD : PlayedOutside.STRANGER;
+            var heard = world.ask(client, false, bytes);
+            world.pass(Exchange.END_MILLIS);
+
+            assertThat(heard.responses())
+                    .hasSizeLessThan(2)
+                    .allSatisfy(response -> {
+                        assertThat(response.length)
+                                .isLessThanOrEqualTo(
+                                        client.own() ? DnsQuery.UDP_MAX : bytes.length);
+                        assertThat(DnsJava.read(response).numBytes()).isEqualTo(response.length);
+                    });
+        }
+    }
+
+    @Property(tries = 50)
+    void whatAnUpstreamSendsIsPassedOnSoundOrNotAtAll(@ForAll long seed) {
+        var random = new Random(seed);
+        var world = new PlayedOutside(false, 0);
+        for (int i = 0; i < EACH; i++) {
+            var name = "n%d.example.org.".formatted(i);
+            var heard = world.ask(name);
+            var sent = world.open.getLast();
+            sent.heard()
+                    .accept(
+                            near(
+                                    DnsJava.response(
+                                                    sent.query(),
+                                                    0,
+                                                    name + " 9 IN CNAME a.example.org.",
+                                                    "a.example.org. 9 IN A 192.0.2.1",
+                                                    "a.example.org. 9 IN SRV 1 2 3 " + name,
+                                                    "example.org. 9 IN SOA a.example.org. b.example.org. 1 1 1 1 1")
+                                            .toWire(),
+                                    random));
+            world.pass(Exchange.END_MILLIS);
+
+            assertThat(heard.responses())
+                    .singleElement()
+                    .satisfies(response ->
+                            Objects.requireNonNull(DnsResponse.parse(response))
+                                    .sections()
+                                    .all()
+                                    .forEach(each -> assertThat(each.value()).matches("[ -~]*")));
+        }
+    }
+
+    private static byte[] near(byte[] bytes, Random random) {
+        for (int changes = random.nextInt(3); changes > 0; changes--) {
+            bytes[random.nextInt(bytes.length)] =
+                    (byte) (random.nextBoolean() ? random.nextInt() : random.nextInt(3));
+        }
+        return random.nextInt(5) == 0 ? Arrays.copyOf(bytes, random.nextInt(bytes.length)) : bytes;
+    }
+}

@@ -1,0 +1,304 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.dns.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.selvedge.dns.message.DnsQuery;
+import io.selvedge.dns.message.DnsType;
+import io.selvedge.dns.message.DomainName;
+import io.selvedge.dns.message.Rcode;
+import io.selvedge.dns.resolve.DnsCounts;
+import io.selvedge.dns.resolve.DnsJava;
+import io.selvedge.dns.resolve.Origin;
+import io.selvedge.dns.resolve.ResolveSettings;
+import io.selvedge.dns.zone.Named;
+import io.selvedge.plan.service.ServedPlant;
+import java.io.BufferedOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.xbill.DNS.Flags;
+import org.xbill.DNS.Message;
+
+/** Real sockets on loopback, by epoll and by the JDK's (D4). */
+@ParameterizedClass
+@ValueSource(booleans = {true, false})
+class DnsServerTest {
+    private static final String TILL = "till.shop.svc.cluster.local";
+    private static final String CROWD = "crowd.shop.svc.cluster.local";
+    private static final int PATIENCE_MILLIS = 20_000;
+
+    private final boolean batching;
+    private final ServedPlant plant = new ServedPlant();
+    private final InetSocketAddress at = free();
+    private final List<AutoCloseable> opened = new ArrayList<>();
+    private final BlockingQueue<DnsServer.Condition> conditions = new LinkedBlockingQueue<>();
+
+    @TempDir private Path folder = Path.of("");
+
+    DnsServerTest(boolean batching) {
+        this.batching = batching;
+        plant.has(Named.service("till", List.of("10.96.0.5")));
+        plant.has(Named.crowd("crowd", 2_000));
+    }
+
+    @AfterEach
+    void close() throws Exception {
+        for (var each : opened) {
+            each.close();
+        }
+    }
+
+    @Test
+    void datagramsThatComeTogetherAreAllAnsweredWhateverIsAmongThem() throws Exception {
+        assertThat(start(Map.of(), Duration.ofMinutes(1)).batching()).isEqualTo(batching);
+        var socket = udp("127.0.0.1");
+        var ids = IntStream.range(0, 100).boxed().toList();
+        for (int id : ids) {
+            var query = DnsJava.query(TILL, DnsType.A);
+            query.getHeader().setID(id);
+            send(socket, query.toWire());
+            send(socket, new byte[id % 12]);
+        }
+        var answered = new ArrayList<Integer>();
+        while (answered.size() < ids.size()) {
+            var response = receive(socket);
+            assertThat(DnsJava.brief(response)).isEqualTo("NOERROR, 30 10.96.0.5");
+            answered.add(response.getHeader().getID());
+        }
+        assertThat(answered).isEqualTo(ids);
+        send(socket, new byte[9_000]);
+        assertThat(DnsJava.brief(receive(socket))).isEqualTo("FORMERR");
+    }
+
+    @Test
+    void aDoorOfIpv6AnswersUntilItIsWantedNoMore() throws Exception {
+        start(Map.of(), Duration.ofMinutes(1));
+        var socket = udp("::1");
+        var six = new InetSocketAddress(socket.getLocalAddress(), at.getPort());
+        var server = (DnsServer) opened.getFirst();
+        server.serve(plant.facts(), Set.of(new DnsServer.Door(six, true)));
+        assertThat(conditions.take().closed()).isEmpty();
+        var query = DnsJava.query(TILL, DnsType.A).toWire();
+        socket.send(new DatagramPacket(query, query.length, six));
+
+        assertThat(DnsJava.brief(receive(socket))).isEqualTo("REFUSED");
+        await().ignoreExceptions().untilAsserted(() -> new DatagramSocket(at).close());
+    }
+
+    @Test
+    void thePodsDoorIsNotForOthers() throws Exception {
+        start(Map.of(), Duration.ofMinutes(1));
+        var stranger = udp("127.0.0.2");
+        send(stranger, DnsJava.query(TILL, DnsType.A).toWire());
+        try (var connection =
+                new Socket(at.getAddress(), at.getPort(), stranger.getLocalAddress(), 0)) {
+            assertThat(connection.getInputStream().read()).isEqualTo(-1);
+        }
+        await().until(() ->
+                ((DnsServer) opened.getFirst()).counts().of(DnsCounts.Shed.STRANGER) == 2);
+    }
+
+    @Test
+    void aSlowAnswerHoldsUpNoneBehindItAndComesThoughTheClientHasSaidAll() throws Exception {
+        var upstream = udp("127.0.0.1");
+        start(
+                Map.of(
+                        DomainName.ROOT,
+                        List.of((InetSocketAddress) upstream.getLocalSocketAddress())),
+                Duration.ofMinutes(1));
+        var connection = tcp();
+        write(connection, DnsJava.query("example.org", DnsType.A), DnsJava.query(TILL, DnsType.A));
+        connection.shutdownOutput();
+        assertThat(DnsJava.brief(read(connection))).contains("10.96.0.5");
+
+        reply(upstream, query -> DnsJava.response(query, 0, "example.org. 9 IN A 192.0.2.1"));
+        assertThat(DnsJava.brief(read(connection))).isEqualTo("NOERROR, 9 192.0.2.1");
+        assertThat(connection.getInputStream().read()).isEqualTo(-1);
+    }
+
+    @Test
+    void whoDoesNotReadIsNotAnsweredAheadAndLosesNothing() throws Exception {
+        start(Map.of(), Duration.ofMinutes(1));
+        var connection = tcp();
+        int queries = 1_000;
+        write(
+                connection,
+                Stream.generate(() -> DnsJava.query(CROWD, DnsType.A))
+                        .limit(queries)
+                        .toArray(Message[]::new));
+        var counts = ((DnsServer) opened.getFirst()).counts();
+        await().until(() -> counts.of(Origin.ZONE, Rcode.NOERROR) > 0);
+        await().during(Duration.ofMillis(300))
+                .until(() -> counts.of(Origin.ZONE, Rcode.NOERROR) < queries / 2);
+
+        var in = new DataInputStream(connection.getInputStream());
+        for (int i = 0; i < queries; i++) {
+            assertThat(in.readNBytes(in.readUnsignedShort()).length).isGreaterThan(2_000 * 16);
+        }
+    }
+
+    @Test
+    void connectionsAreLimitedInNumberAndSize() throws Exception {
+        start(Map.of(), Duration.ofMinutes(1));
+        var first = tcp();
+        for (int i = 1; i < Reception.CONNECTIONS_OF_ONE_MAX; i++) {
+            tcp();
+        }
+        assertThat(tcp().getInputStream().read()).isEqualTo(-1);
+
+        first.getOutputStream().write(new byte[] {127, 0});
+        assertThat(first.getInputStream().read()).isEqualTo(-1);
+        var next = tcp();
+        write(next, DnsJava.query(TILL, DnsType.A));
+        assertThat(DnsJava.brief(read(next))).contains("10.96.0.5");
+    }
+
+    @Test
+    void aConnectionThatFinishesNoQueryIsClosed() throws Exception {
+        start(Map.of(), Duration.ofMillis(200));
+        var connection = tcp();
+        connection.getOutputStream().write(new byte[] {0, 40, 1});
+        assertThat(connection.getInputStream().read()).isEqualTo(-1);
+    }
+
+    @Test
+    void anUpstreamThatRefusesIsPassedOverAndALargeAnswerFetchedByTcp() throws Exception {
+        var address = free();
+        try (var datagrams = new DatagramSocket(address);
+                var streams = new ServerSocket(address.getPort(), 1, address.getAddress())) {
+            start(Map.of(DomainName.ROOT, List.of(free(), address)), Duration.ofMinutes(1));
+            var socket = udp("127.0.0.1");
+            send(socket, DnsJava.query("example.org", DnsType.A).toWire());
+            reply(
+                    datagrams,
+                    query -> {
+                        var cut = DnsJava.response(query, 0);
+                        cut.getHeader().setFlag(Flags.TC);
+                        return cut;
+                    });
+            try (var connection = streams.accept()) {
+                write(
+                        connection,
+                        DnsJava.response(read(connection), 0, "example.org. 9 IN A 192.0.2.1"));
+            }
+            assertThat(DnsJava.brief(receive(socket))).isEqualTo("NOERROR, 9 192.0.2.1");
+        }
+    }
+
+    @Test
+    void aPortThatIsTakenIsSaidAndTheHostsUpstreamsAreRead() throws Exception {
+        Files.writeString(
+                folder.resolve("resolv.conf"),
+                "# nameserver 192.0.2.9\nsearch a\nnameserver 127.0.0.77 # first\nnameserver x\n nameserver\t::1\n");
+        try (var _ = new ServerSocket(at.getPort(), 1, at.getAddress())) {
+            var condition = start(Map.of(), Duration.ofMinutes(1));
+            assertThat(condition.closed().values()).singleElement().asString().contains("in use");
+            assertThat(condition.upstreams().keySet())
+                    .containsExactly(
+                            NameServers.parse("127.0.0.77"), NameServers.parse("[::1]:53"));
+        }
+        var socket = udp("127.0.0.1");
+        send(socket, DnsJava.query(TILL, DnsType.A).toWire());
+        assertThat(DnsJava.brief(receive(socket))).contains("10.96.0.5");
+        assertThat(conditions.take().closed()).isEmpty();
+    }
+
+    private DnsServer.Condition start(
+            Map<DomainName, List<InetSocketAddress>> forwards, Duration idle)
+            throws InterruptedException {
+        var resolve = new ResolveSettings(Named.ZONES, forwards, Duration.ZERO, false, 0, 0);
+        var server =
+                new DnsServer(
+                        new DnsServer.Settings(
+                                resolve, folder.resolve("resolv.conf"), batching, idle),
+                        plant.facts(),
+                        (_, condition) -> conditions.add(condition));
+        opened.addFirst(server);
+        server.serve(plant.facts(), Set.of(new DnsServer.Door(at, false)));
+        return conditions.take();
+    }
+
+    /** On an address of its own, whose port no other test's client takes meanwhile. */
+    private static InetSocketAddress free() {
+        try (var socket = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.53.1"))) {
+            return (InetSocketAddress) socket.getLocalSocketAddress();
+        } catch (IOException none) {
+            throw new UncheckedIOException(none);
+        }
+    }
+
+    private DatagramSocket udp(String from) throws IOException {
+        var socket = new DatagramSocket(new InetSocketAddress(from, 0));
+        socket.setSoTimeout(PATIENCE_MILLIS);
+        opened.add(socket);
+        return socket;
+    }
+
+    private Socket tcp() throws IOException {
+        var socket = new Socket(at.getAddress(), at.getPort(), InetAddress.getLoopbackAddress(), 0);
+        socket.setSoTimeout(PATIENCE_MILLIS);
+        opened.add(socket);
+        return socket;
+    }
+
+    private void send(DatagramSocket socket, byte[] bytes) throws IOException {
+        socket.send(new DatagramPacket(bytes, bytes.length, at));
+    }
+
+    private static Message receive(DatagramSocket socket) throws IOException {
+        var packet = new DatagramPacket(new byte[DnsQuery.UDP_MAX], DnsQuery.UDP_MAX);
+        socket.receive(packet);
+        return DnsJava.read(packet.getData());
+    }
+
+    private static void reply(DatagramSocket upstream, UnaryOperator<Message> answer)
+            throws IOException {
+        var packet = new DatagramPacket(new byte[DnsQuery.UDP_MAX], DnsQuery.UDP_MAX);
+        upstream.setSoTimeout(PATIENCE_MILLIS);
+        upstream.receive(packet);
+        packet.setData(answer.apply(DnsJava.read(packet.getData())).toWire());
+        upstream.send(packet);
+    }
+
+    private static void write(Socket connection, Message... messages) throws IOException {
+        var out = new DataOutputStream(new BufferedOutputStream(connection.getOutputStream()));
+        for (var message : messages) {
+            var bytes = message.toWire();
+            out.writeShort(bytes.length);
+            out.write(bytes);
+        }
+        out.flush();
+    }
+
+    private static Message read(Socket connection) throws IOException {
+        var in = new DataInputStream(connection.getInputStream());
+        return DnsJava.read(in.readNBytes(in.readUnsignedShort()));
+    }
+}

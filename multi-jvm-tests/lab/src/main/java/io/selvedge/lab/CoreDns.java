@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.lab;
+
+import io.selvedge.lab.kubernetes.KubernetesPrograms;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.List;
+
+/** A real CoreDNS that reads the API server of a lab, set up as FabEdge's agent has it. */
+public record CoreDns(Process process) implements AutoCloseable {
+    public static final int PORT = 5301;
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+
+    /**
+     * Waits until it knows the cluster's Services; it listens at the address of the node's own
+     * server.
+     */
+    public static CoreDns start(Lab lab, String node, KubernetesPrograms programs, String upstream)
+            throws IOException {
+        var folder = lab.files().resolve("kubernetes");
+        var corefile =
+                Files.writeString(
+                        folder.resolve("Corefile"),
+"""
+.:%d {
+  bind 169.254.25.10
+  errors
+  prometheus 127.0.0.1:9153
+  kubernetes cluster.local in-addr.arpa ip6.arpa {
+    kubeconfig %s
+    pods insecure
+    ttl 30
+    fallthrough in-addr.arpa ip6.arpa
+  }
+  forward . %s
+  cache 30 {
+    success 50000
+  }
+}
+"""
+                                .formatted(PORT, lab.kubeconfig(), upstream));
+        var netns = lab.netns(node);
+        var log = folder.resolve("coredns.log");
+        var started =
+                new CoreDns(
+                        new ProcessBuilder(
+                                        netns.command(
+                                                List.of(
+                                                        programs.path("coredns"),
+                                                        "-conf",
+                                                        corefile.toString())))
+                                .redirectErrorStream(true)
+                                .redirectOutput(log.toFile())
+                                .start());
+        if (!Await.until(
+                PATIENCE,
+                () ->
+                        Dig.from(
+                                        netns,
+                                        "@169.254.25.10",
+                                        "-p",
+                                        "" + PORT,
+                                        "nobody%d.default.svc.cluster.local"
+                                                .formatted(System.nanoTime()))
+                                .status()
+                                .equals("NXDOMAIN"))) {
+            started.close();
+            throw new LabException("CoreDNS does not answer:\n" + Files.readString(log));
+        }
+        return started;
+    }
+
+    @Override
+    public void close() {
+        process.destroyForcibly().onExit().join();
+    }
+}

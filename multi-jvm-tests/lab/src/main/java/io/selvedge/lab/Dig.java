@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.lab;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/**
+ * What dig(1) was told.
+ *
+ * @param status as {@code NOERROR}; empty when nobody has answered
+ * @param answers each as a zone file has it, with single blanks; so the others
+ */
+public record Dig(
+        String status,
+        Set<String> flags,
+        List<String> answers,
+        List<String> authority,
+        List<String> additional) {
+    private static final Pattern HEAD = Pattern.compile("status: (\\w+).*\n;; flags:([a-z ]*);");
+
+    /** Asks from a pod, by its resolv.conf, or from a node. */
+    public static Dig from(Netns netns, String... arguments) {
+        var command = new ArrayList<>(List.of("dig", "+tries=1", "+time=4"));
+        command.addAll(List.of(arguments));
+        var said = Exec.run(netns.command(command), "").out();
+        var head = HEAD.matcher(said);
+        return head.find()
+                ? new Dig(
+                        head.group(1),
+                        Set.of(head.group(2).strip().split(" ", -1)),
+                        section(said, "ANSWER"),
+                        section(said, "AUTHORITY"),
+                        section(said, "ADDITIONAL"))
+                : new Dig("", Set.of(), List.of(), List.of(), List.of());
+    }
+
+    private static List<String> section(String said, String name) {
+        return said.lines()
+                .dropWhile(line -> !line.equals(";; " + name + " SECTION:"))
+                .skip(1)
+                .takeWhile(line -> !line.isEmpty())
+                .map(line -> line.replaceAll("\\s+", " "))
+                .toList();
+    }
+
+    /** The data of the answers, in their order. */
+    public List<String> values() {
+        return answers.stream().map(line -> line.split(" ", 5)[4]).toList();
+    }
+}

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.bench;
+
+import io.selvedge.command.OutputOption;
+import io.selvedge.lab.Progress;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+
+/**
+ * {@code selvedge bench dns}: what an answer costs an edge, and what it costs other servers (Q5,
+ * O6). Needs root, and two processors.
+ */
+@Command(
+        name = "dns",
+        description =
+                "Queries for a second of processor time, beside CoreDNS, Knot and unbound; takes ten minutes.",
+        footer = "  selvedge bench dns -o json")
+final class DnsCommand implements Callable<Integer> {
+    private static final List<List<String>> RATIOS =
+            List.of(
+                    List.of("coredns", "selvedge_udp", "coredns_udp"),
+                    List.of("knot", "selvedge_udp", "knot_udp"),
+                    List.of("unbound", "selvedge_udp", "unbound_udp"),
+                    List.of("coredns-tcp", "selvedge_tcp", "coredns_tcp"));
+
+    @Spec private CommandSpec spec = CommandSpec.create();
+    @Mixin private OutputOption output = new OutputOption();
+
+    @Override
+    public Integer call() {
+        return Contest.run(
+                new DnsLab(new Progress(System.err)), RATIOS, output, spec.commandLine().getOut());
+    }
+}

@@ -1,0 +1,284 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.bench;
+
+import io.selvedge.bench.Figure.Unit;
+import io.selvedge.dns.message.DnsQuery;
+import io.selvedge.dns.message.DnsResponse;
+import io.selvedge.dns.message.DnsType;
+import io.selvedge.dns.message.DomainName;
+import io.selvedge.dns.message.Question;
+import io.selvedge.lab.Await;
+import io.selvedge.lab.CoreDns;
+import io.selvedge.lab.Dig;
+import io.selvedge.lab.Interruptible;
+import io.selvedge.lab.Lab;
+import io.selvedge.lab.LabException;
+import io.selvedge.lab.Progress;
+import io.selvedge.lab.kubernetes.KubernetesPrograms;
+import java.io.IOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+import java.util.stream.DoubleStream;
+import java.util.stream.IntStream;
+
+/**
+ * The real node of an edge with 10,000 services, and its rivals at the same address with the same
+ * names; they take turns.
+ */
+record DnsLab(Progress progress) implements Benchmark {
+    private static final String EDGE = "edge1";
+    private static final ServiceCrowd CROWD = new ServiceCrowd(10_000);
+    private static final InetSocketAddress OURS = new InetSocketAddress("169.254.25.10", 53);
+    private static final int ROUNDS = 5;
+    private static final int SECONDS = 3;
+    private static final int RATE = 20_000;
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+    @Override
+    public List<Figure> measure(Checkout build) {
+        try {
+            var programs = KubernetesPrograms.find(build.file("."), "coredns");
+            var lab = ServiceLab.up(build, 0, progress);
+            lab.mishaps().switchOff("edge2");
+            lab.process("cloud1").kill();
+            try (var edge = new ServedEdge(lab)) {
+                return measure(lab, edge, programs);
+            }
+        } catch (IOException | KubernetesPrograms.Unavailable failed) {
+            throw new LabException("cannot measure names: " + failed.getMessage(), failed);
+        } finally {
+            Interruptible.tidy(() -> build.selvedge("lab", "--lab", ServiceLab.NAME, "down"));
+        }
+    }
+
+    private List<Figure> measure(Lab lab, ServedEdge edge, KubernetesPrograms programs)
+            throws IOException {
+        var figures = new ArrayList<Figure>();
+        Consumer<Figure> found =
+                figure -> {
+                    figures.add(figure);
+                    progress.print(figure.words() + ": " + figure.text());
+                };
+        found.accept(start(lab, edge, new ServiceCrowd(100)));
+        var options =
+                Files.writeString(
+                        lab.files().resolve("nodes").resolve(EDGE).resolve("pod.jvmoptions"),
+                        "-Dselvedge.node.dns.enabled=off");
+        edge.stop().learn(CROWD).start();
+        double without = edge.settledRss();
+        Files.delete(options);
+        progress.print("the API server gets the same, for CoreDNS");
+        CROWD.create(lab, 0);
+        try (var coreDns = CoreDns.start(lab, EDGE, programs, "127.0.0.1:9")) {
+            lab.loseIntent();
+            found.accept(start(lab, edge, CROWD));
+            var names = write(lab, "names", i -> name(i) + " A");
+            var servers =
+                    List.of(
+                            new DnsPerf(
+                                    lab.netns(EDGE),
+                                    names,
+                                    "selvedge",
+                                    OURS,
+                                    edge.processes().jvm()),
+                            rival(lab, names, "coredns", CoreDns.PORT, coreDns.process()),
+                            rival(lab, names, "knot", 5302, knot(lab)),
+                            rival(lab, names, "unbound", 5303, unbound(lab)));
+            contest(servers, "udp").forEach(found);
+            contest(servers.subList(0, 2), "tcp").forEach(found);
+            for (var each : List.of(servers.getFirst(), servers.get(2))) {
+                found.accept(
+                        new Figure(
+                                each.server() + "_p99",
+                                "%s, p99 at %d queries a second".formatted(each.server(), RATE),
+                                Unit.SECONDS,
+                                ServiceLab.median(
+                                        DoubleStream.generate(() -> each.p99(RATE, SECONDS))
+                                                .limit(3))));
+            }
+            found.accept(
+                    new Figure(
+                            "corednsRss",
+                            "memory of CoreDNS",
+                            Unit.BYTES,
+                            (double) servers.get(1).process().bytes("VmRSS")));
+        }
+        found.accept(
+                new Figure(
+                        "busyRss",
+                        "memory of the edge just then",
+                        Unit.BYTES,
+                        (double) edge.processes().jvm().bytes("VmRSS")));
+        double with = edge.settledRss();
+        found.accept(new Figure("rss", "  a minute later", Unit.BYTES, with));
+        found.accept(new Figure("moreRss", "  more than without DNS", Unit.BYTES, with - without));
+        return figures;
+    }
+
+    private static Figure start(Lab lab, ServedEdge edge, ServiceCrowd crowd) throws IOException {
+        edge.stop().learn(crowd);
+        int last = crowd.size() - 1;
+        var query =
+                DnsQuery.write(
+                        1,
+                        new DnsQuery.Asked(
+                                new Question(DomainName.parse(name(last)), DnsType.A),
+                                false,
+                                false),
+                        false);
+        try (var socket = lab.netns(EDGE).inside(DatagramSocket::new)) {
+            socket.setSoTimeout(20);
+            long start = System.nanoTime();
+            lab.process(EDGE).start();
+            if (!Await.until(
+                    PATIENCE, () -> ServiceCrowd.clusterIp(last).equals(ask(socket, query)))) {
+                throw new LabException(EDGE + " does not answer for " + name(last));
+            }
+            return crowd.seconds(
+                    "start",
+                    "%d services: from the start of the process to the first answer"
+                            .formatted(crowd.size()),
+                    (System.nanoTime() - start) / 1e9);
+        }
+    }
+
+    private static String ask(DatagramSocket socket, byte[] query) {
+        var packet = new DatagramPacket(new byte[DnsQuery.UDP_MAX], DnsQuery.UDP_MAX);
+        try {
+            socket.send(new DatagramPacket(query, query.length, OURS));
+            socket.receive(packet);
+        } catch (IOException notYet) {
+            return "";
+        }
+        var answers =
+                Objects.requireNonNull(DnsResponse.parse(packet.getData())).sections().answers();
+        if (answers.isEmpty()) {
+            throw new LabException(EDGE + " denies a name that it has on its disk");
+        }
+        return answers.getFirst().value();
+    }
+
+    /** The first round warms caches and compilers. */
+    private static List<Figure> contest(List<DnsPerf> servers, String mode) {
+        var rates = new LinkedHashMap<String, List<Double>>();
+        for (int round = 0; round <= ROUNDS; round++) {
+            servers.forEach(each ->
+                    rates.computeIfAbsent(each.server(), _ -> new ArrayList<>())
+                            .add(each.perCpuSecond(mode, SECONDS)));
+        }
+        return rates.entrySet().stream()
+                .map(each ->
+                        new Figure(
+                                each.getKey() + "_" + mode,
+                                "%s by %s, queries for a second of processor time"
+                                        .formatted(each.getKey(), mode.toUpperCase(Locale.ROOT)),
+                                Unit.PIECES,
+                                ServiceLab.median(
+                                        each.getValue().stream()
+                                                .skip(1)
+                                                .mapToDouble(rate -> rate))))
+                .toList();
+    }
+
+    private static DnsPerf rival(Lab lab, Path names, String server, int port, Process process) {
+        if (!Await.until(
+                PATIENCE,
+                () ->
+                        !Dig.from(lab.netns(EDGE), "@169.254.25.10", "-p", "" + port, name(0))
+                                .answers()
+                                .isEmpty())) {
+            throw new LabException(server + " does not answer");
+        }
+        return new DnsPerf(
+                lab.netns(EDGE),
+                names,
+                server,
+                new InetSocketAddress(OURS.getAddress(), port),
+                new ProcessFiles(Path.of("/proc/" + process.pid())));
+    }
+
+    private static Process knot(Lab lab) throws IOException {
+        var zone =
+                write(
+                        lab,
+                        "zone",
+                        i ->
+                                (i == 0 ? "@ 30 SOA ns.dns hostmaster 1 7200 1800 86400 30\n" : "")
+                                        + record(i));
+        return run(
+                lab,
+                "knotd",
+"""
+server:
+  listen: 169.254.25.10@5302
+  rundir: %1$s
+  udp-workers: 1
+  tcp-workers: 1
+  background-workers: 1
+database:
+  storage: %1$s
+zone:
+  - domain: cluster.local
+    file: %2$s
+"""
+                        .formatted(lab.files(), zone));
+    }
+
+    private static Process unbound(Lab lab) throws IOException {
+        return run(
+                lab,
+                "unbound",
+"""
+server:
+  interface: 169.254.25.10@5303
+  access-control: 169.254.25.10/32 allow
+  do-daemonize: no
+  username: ""
+  chroot: ""
+  pidfile: ""
+  use-syslog: no
+  local-zone: cluster.local. static
+  include: %s
+"""
+                        .formatted(
+                                write(
+                                        lab,
+                                        "data",
+                                        i -> "local-data: \"%s\"".formatted(record(i)))));
+    }
+
+    /** It ends with the lab, as all does that runs in its networks. */
+    private static Process run(Lab lab, String program, String settings) throws IOException {
+        var file = Files.writeString(lab.files().resolve(program + ".conf"), settings);
+        return new ProcessBuilder(lab.netns(EDGE).command(List.of(program, "-c", file.toString())))
+                .redirectErrorStream(true)
+                .redirectOutput(lab.files().resolve(program + ".log").toFile())
+                .start();
+    }
+
+    private static Path write(Lab lab, String file, IntFunction<String> line) throws IOException {
+        return Files.write(
+                lab.files().resolve(file),
+                IntStream.range(0, CROWD.size()).mapToObj(line).toList());
+    }
+
+    private static String name(int service) {
+        return "till%d.default.svc.cluster.local.".formatted(service);
+    }
+
+    private static String record(int service) {
+        return name(service) + " 30 A " + ServiceCrowd.clusterIp(service);
+    }
+}

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.bench;
+
+import io.selvedge.lab.Exec;
+import io.selvedge.lab.LabException;
+import io.selvedge.lab.Netns;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.DoubleStream;
+
+/**
+ * dnsperf(1) on the second processor, and a server that it asks, on the first.
+ *
+ * @param names the file of its questions
+ */
+record DnsPerf(Netns netns, Path names, String server, InetSocketAddress at, ProcessFiles process) {
+    private static final Pattern ANSWERED =
+            Pattern.compile("Response codes: +NOERROR (\\d+) \\(100.00%\\)\n");
+    private static final Pattern LOST = Pattern.compile("Queries lost: +(\\d+)");
+
+    DnsPerf {
+        Exec.must(List.of("taskset", "-a", "-p", "-c", "0", String.valueOf(process.id())), "");
+    }
+
+    /** Answers for each second of the server's processor time, with 100 queries under way. */
+    double perCpuSecond(String mode, int seconds) {
+        var before = process.time();
+        var said = run("-m", mode, "-l", "" + seconds, "-q", "100");
+        return answered(said) * 1e9 / (double) process.time().minus(before).toNanos();
+    }
+
+    /**
+     * The seconds within which 99 of 100 queries are answered, at so many a second; a lost one took
+     * five.
+     */
+    double p99(int rate, int seconds) {
+        var said = run("-v", "-l", "" + seconds, "-Q", "" + rate, "-q", "2000");
+        var lost =
+                LOST.matcher(said)
+                        .results()
+                        .mapToLong(found -> Long.parseLong(found.group(1)))
+                        .sum();
+        var times =
+                DoubleStream.concat(
+                                said.lines()
+                                        .filter(line -> line.startsWith("> NOERROR"))
+                                        .mapToDouble(line ->
+                                                Double.parseDouble(
+                                                        line.substring(line.lastIndexOf(' ')))),
+                                DoubleStream.generate(() -> 5).limit(lost))
+                        .sorted()
+                        .toArray();
+        if (times.length < 0.95 * rate * seconds) {
+            throw new LabException("dnsperf did not ask as fast as it should");
+        }
+        return times[times.length * 99 / 100];
+    }
+
+    private long answered(String said) {
+        var found = ANSWERED.matcher(said);
+        if (!found.find()) {
+            throw new LabException(
+                    "%s does not know all names:\n%s"
+                            .formatted(
+                                    server,
+                                    said.substring(Math.max(0, said.indexOf("Statistics")))));
+        }
+        return Long.parseLong(found.group(1));
+    }
+
+    private String run(String... more) {
+        var command =
+                new ArrayList<>(
+                        List.of(
+                                "taskset",
+                                "-c",
+                                "1",
+                                "dnsperf",
+                                "-c",
+                                "4",
+                                "-d",
+                                names.toString(),
+                                "-s",
+                                at.getAddress().getHostAddress(),
+                                "-p",
+                                "" + at.getPort()));
+        command.addAll(List.of(more));
+        return Exec.must(netns.command(command), "");
+    }
+}

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.settings;
+
+import com.typesafe.config.Config;
+import io.selvedge.dns.message.DomainName;
+import io.selvedge.dns.resolve.ResolveSettings;
+import io.selvedge.dns.server.DnsServer;
+import io.selvedge.dns.server.NameServers;
+import io.selvedge.dns.zone.ZoneSettings;
+import io.selvedge.model.IpAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+
+/**
+ * What a node's name server rests on, documented in {@code reference.conf}.
+ *
+ * @param openAddresses where strangers may ask; none for the gateways of a connector
+ * @param openPort 0 for nowhere
+ */
+public record NameSettings(
+        boolean enabled, DnsServer.Settings server, List<IpAddress> openAddresses, int openPort) {
+    /** RFC 7766, 6.2.3: in the order of seconds. */
+    private static final Duration IDLE = Duration.ofSeconds(10);
+
+    static NameSettings of(Config node) {
+        var dns = node.getConfig("dns");
+        var addresses =
+                read(
+                        "addresses",
+                        () ->
+                                dns.getStringList("addresses").stream()
+                                        .map(NameSettings::address)
+                                        .distinct()
+                                        .toList());
+        int ttl = within("ttl", dns.getDuration("ttl").toSeconds(), 3_600);
+        var zones =
+                read(
+                        "domain",
+                        () ->
+                                new ZoneSettings(
+                                        DomainName.parse(dns.getString("domain")), ttl, addresses));
+        var stale =
+                Duration.ofSeconds(
+                        within("stale", dns.getDuration("stale").toSeconds(), Integer.MAX_VALUE));
+        var resolve =
+                new ResolveSettings(
+                        zones,
+                        read("forwards", () -> forwards(dns, zones)),
+                        stale,
+                        dns.getBoolean("last-known-good"),
+                        within("rate.pod", dns.getInt("rate.pod"), Integer.MAX_VALUE),
+                        within("rate.strangers", dns.getInt("rate.strangers"), Integer.MAX_VALUE));
+        return new NameSettings(
+                dns.getBoolean("enabled"),
+                new DnsServer.Settings(
+                        resolve,
+                        Path.of(dns.getString("resolv-conf")),
+                        dns.getBoolean("batching"),
+                        IDLE),
+                read(
+                        "global.addresses",
+                        () ->
+                                dns.getStringList("global.addresses").stream()
+                                        .map(NameSettings::address)
+                                        .toList()),
+                within("global.port", dns.getInt("global.port"), 65_535));
+    }
+
+    /** Where pods ask; none when it is off. */
+    public List<IpAddress> addresses() {
+        return enabled ? server.resolve().zones().addresses() : List.of();
+    }
+
+    private static IpAddress address(String text) {
+        var address = IpAddress.parse(text);
+        var inet = address.toInetAddress();
+        if (!address.isOfUseToOthers() && (address.isV6() || !inet.isLinkLocalAddress())) {
+            throw new IllegalArgumentException(
+                    "no pod can ask at %s: write one as 169.254.25.10 or fd00::25:10"
+                            .formatted(text));
+        }
+        return address;
+    }
+
+    private static Map<DomainName, List<InetSocketAddress>> forwards(
+            Config dns, ZoneSettings zones) {
+        var forwards = new HashMap<DomainName, List<InetSocketAddress>>();
+        for (var forward : dns.getConfigList("forwards")) {
+            var zone = DomainName.parse(forward.getString("zone"));
+            var to =
+                    forward.getStringList("to").stream()
+                            .map(NameServers::parse)
+                            .distinct()
+                            .toList();
+            if (zone.isIn(zones.domain()) || zone.isIn(ZoneSettings.GLOBAL)) {
+                throw new IllegalArgumentException(
+                        "this node answers for %s itself: leave it out".formatted(zone));
+            }
+            if (to.isEmpty() || forwards.put(zone, to) != null) {
+                throw new IllegalArgumentException(
+                        "name %s once, with at least one upstream".formatted(zone));
+            }
+        }
+        return forwards;
+    }
+
+    private static int within(String path, long value, int most) {
+        if (value < 0 || value > most) {
+            throw new IllegalArgumentException(
+                    "selvedge.node.dns.%s must be from 0 to %d, not %d"
+                            .formatted(path, most, value));
+        }
+        return (int) value;
+    }
+
+    private static <T> T read(String path, Supplier<T> reading) {
+        try {
+            return reading.get();
+        } catch (IllegalArgumentException wrong) {
+            throw new IllegalArgumentException(
+                    "selvedge.node.dns.%s: %s".formatted(path, wrong.getMessage()), wrong);
+        }
+    }
+}
