@@ -79,6 +79,8 @@ k create -n default service clusterip till --clusterip=10.96.0.77 --tcp=80:8080 
 await chosen edge2-a; await chosen edge1-b
 [[ "$(service)" = *"by the runtime and the kubelet"* ]] || fail "$(service)"
 lab cut plant-a >/dev/null
+server="$(awk '/^nameserver/ { print $2 }' "/proc/$(container edge1-a)/root/etc/resolv.conf")"
+[ "$(on edge1-a dig +short "@$server" till.default.svc.cluster.local)" = 10.96.0.77 ] || fail "the name server that its kubelet gave a pod: '$server'"
 for _ in 1 2; do # the second time its kubelet waits before it starts it again
   await chosen edge1-b; kill -KILL "$(await container edge1-b)"
 done

@@ -1,0 +1,233 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.selvedge.lab.CoreDns;
+import io.selvedge.lab.Dig;
+import io.selvedge.lab.Exec;
+import io.selvedge.lab.Lab;
+import io.selvedge.lab.LabSession;
+import io.selvedge.lab.Progress;
+import io.selvedge.lab.kubernetes.KubernetesPrograms;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * The rules of Kubernetes' DNS specification, asked by dig in a pod, beside a real CoreDNS on the
+ * same objects; and FabEdge's names (D1, D2, D4). Needs root.
+ */
+class NamesIT {
+    /** The lab has an API server of its own; this one says whether there can be any. */
+    @RegisterExtension static final KubernetesServer KUBERNETES = new KubernetesServer();
+
+    private static final Path NAMES = Path.of("src/test/resources/io/selvedge/kubernetes/names");
+    private static final String HERE = "default.svc.cluster.local";
+    private static final String UPSTREAM = "127.0.0.53";
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final LabSession SESSION =
+            LabSession.of("names", new Progress(System.out)).withKubernetes();
+
+    @SuppressWarnings("NullAway.Init") // by up(), before any test
+    private static Lab lab;
+
+    @BeforeAll
+    static void up() throws IOException, KubernetesPrograms.Unavailable {
+        var programs = KubernetesPrograms.find(Path.of("../.."), "coredns");
+        SESSION.down();
+        lab = SESSION.up(NAMES.resolve("lab"), (_, _) -> List.of(), PATIENCE);
+        Files.writeString(lab.files().resolve("nodes/edge1/resolv.conf"), "nameserver " + UPSTREAM);
+        var settings =
+                Files.writeString(
+                        lab.files().resolve("unbound.conf"),
+"""
+server:
+  interface: %s
+  username: ""
+  chroot: ""
+  pidfile: ""
+  local-zone: . static
+  local-zone: 2.0.192.in-addr.arpa. static
+  local-data: "www.example.org. 30 A 192.0.2.80"
+  local-data-ptr: "192.0.2.80 30 www.example.org"
+"""
+                                .formatted(UPSTREAM));
+        Exec.must(lab.netns("edge1").command(List.of("unbound", "-c", settings.toString())), "");
+        Exec.must(
+                lab.kubectl(List.of("create", "-f", "-")),
+                Files.readString(NAMES.resolve("objects.yaml")));
+        var _ = CoreDns.start(lab, "edge1", programs, UPSTREAM);
+        for (var rule : rules().toList()) {
+            await().atMost(PATIENCE)
+                    .pollDelay(Duration.ZERO)
+                    .until(() ->
+                            !ours(rule.asked()).startsWith("NXDOMAIN cluster")
+                                    || rule.ours().startsWith("NXDOMAIN"));
+        }
+        await().atMost(PATIENCE)
+                .until(() ->
+                        ours("www.example.org A").startsWith("NOERROR")
+                                && ours("db.@ AAAA").contains("fd00"));
+    }
+
+    @AfterAll
+    static void down() {
+        SESSION.down();
+    }
+
+    /**
+     * @param theirs the same as ours, unless the file says why not
+     */
+    record Rule(String name, String asked, String ours, String theirs) {
+        @Override
+        public String toString() {
+            return name + ": " + asked;
+        }
+    }
+
+    static Stream<Rule> rules() throws IOException {
+        return Files.readAllLines(NAMES.resolve("rules.txt")).stream()
+                .filter(line -> !line.startsWith("#"))
+                .map(line -> line.split(" +\\| ", -1))
+                .map(fields ->
+                        new Rule(
+                                fields[0],
+                                fields[1],
+                                fields[2],
+                                fields[fields.length == 5 ? 3 : 2]));
+    }
+
+    @ParameterizedTest
+    @MethodSource("rules")
+    void aRuleHoldsAndCoreDnsAgreesOrTheDifferenceIsKnown(Rule rule) {
+        var theirs = brief(dig("edge1", rule.asked(), "@169.254.25.10", "-p", "" + CoreDns.PORT));
+        assertThat(ours(rule.asked()) + " | " + theirs)
+                .isEqualTo(rule.ours() + " | " + rule.theirs());
+    }
+
+    @Test
+    void answersAreOursAndLastThirtySecondsAlsoTheNegativeOnes() {
+        var found = dig("edge1-a", "till.@ A");
+        assertThat(found.flags()).containsExactlyInAnyOrder("qr", "aa", "rd", "ra");
+        assertThat(found.answers()).containsExactly("till." + HERE + ". 30 IN A 10.96.0.5");
+        assertThat(dig("edge1-a", "nobody.@ A").authority())
+                .containsExactly(
+                        "cluster.local. 30 IN SOA ns.dns.cluster.local. hostmaster.cluster.local. 1 7200 1800 86400 30");
+    }
+
+    @Test
+    void aPodsOwnResolverFindsShortNamesAndThoseOfOthers() {
+        assertThat(
+                        Exec.must(
+                                lab.netns("edge1-a")
+                                        .command(
+                                                List.of(
+                                                        "getent",
+                                                        "ahostsv4",
+                                                        "plain",
+                                                        "www.example.org")),
+                                ""))
+                .contains("10.96.0.6", "192.0.2.80");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+"""
+till.default.svc.global A              | NOERROR A 10.96.0.5
+till.default.svc.global AAAA           | NOERROR AAAA fd00:96::5
+plain.default.svc.global AAAA          | NOERROR global
+beijing.till.default.svc.global A      | NOERROR A 10.96.0.5
+till.default.beijing.global A          | NOERROR A 10.96.0.5
+db-0.beijing.db.default.svc.global A   | NOERROR A 10.244.0.60
+shanghai.till.default.svc.global A     | NXDOMAIN global
+7up.default.svc.global A               | NXDOMAIN global
+""")
+    void fabEdgesNamesAreThere(String asked, String told) {
+        assertThat(ours(asked)).isEqualTo(told);
+    }
+
+    @Test
+    void eachGetsTheNearestFirstAlsoFromTheConnectorInFabDnssRole() {
+        var asked = "db.default.svc.global A";
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> {
+                    assertThat(dig("edge1-a", asked).values())
+                            .containsExactly("10.244.1.61", "10.244.0.60");
+                    assertThat(dig("cloud1-a", asked, "@10.244.0.1", "-p", "1053").values())
+                            .containsExactly("10.244.0.60", "10.244.1.61");
+                });
+        assertThat(dig("cloud1-a", "till.@ A", "@10.244.0.1", "-p", "1053").status())
+                .isEqualTo("REFUSED");
+    }
+
+    @Test
+    void aNeighbourOnTheLanIsNotAnswered() {
+        Exec.must(
+                lab.netns("box-plant")
+                        .command(
+                                List.of(
+                                        "ip",
+                                        "route",
+                                        "add",
+                                        "169.254.25.10",
+                                        "via",
+                                        "192.168.50.11")),
+                "");
+
+        assertThat(dig("box-plant", "till.@ A", "@169.254.25.10", "+tcp").status()).isEmpty();
+        assertThat(dig("edge1", "till.@ A", "@169.254.25.10").values())
+                .containsExactly("10.96.0.5");
+    }
+
+    private static String ours(String asked) {
+        return brief(dig("edge1-a", asked));
+    }
+
+    private static Dig dig(String from, String asked, String... server) {
+        return Dig.from(
+                lab.netns(from),
+                Stream.concat(Stream.of(server), Stream.of(asked.replace("@", HERE).split(" ", -1)))
+                        .toArray(String[]::new));
+    }
+
+    /** In an order of its own, and without names and times. */
+    private static String brief(Dig told) {
+        Function<List<String>, Stream<String>> data =
+                records ->
+                        records.stream()
+                                .map(line ->
+                                        line.split(" ", 4)[3]
+                                                .replaceFirst("\\.$", "")
+                                                .replace(HERE, "@"))
+                                .sorted();
+        var zone =
+                told.authority().stream()
+                        .filter(line -> line.contains(" SOA "))
+                        .map(line -> line.substring(0, line.indexOf(". ")));
+        return (told.status()
+                        + " "
+                        + (told.answers().isEmpty() ? zone : data.apply(told.answers()))
+                                .collect(Collectors.joining(", "))
+                        + data.apply(told.additional())
+                                .map(each -> " + " + each)
+                                .collect(Collectors.joining()))
+                .strip();
+    }
+}
