@@ -42,11 +42,13 @@ final class LabUnderTest implements AutoCloseable {
     private final LabSession session;
     private Lab lab;
     private final Progress progress;
+    private final NameWatch names;
 
     private LabUnderTest(LabSession session, Lab lab, Progress progress) {
         this.session = session;
         this.lab = lab;
         this.progress = progress;
+        this.names = new NameWatch(lab);
     }
 
     static LabUnderTest up(String name) {
@@ -71,6 +73,10 @@ final class LabUnderTest implements AutoCloseable {
 
     Lab lab() {
         return lab;
+    }
+
+    NameWatch names() {
+        return names;
     }
 
     /** After a command added a machine, or removed one. */
@@ -273,6 +279,10 @@ final class LabUnderTest implements AutoCloseable {
 
     @Override
     public void close() {
-        session.down();
+        try {
+            figure("%d answers of DNS, none failed, none wrong".formatted(names.end()));
+        } finally {
+            session.down();
+        }
     }
 }

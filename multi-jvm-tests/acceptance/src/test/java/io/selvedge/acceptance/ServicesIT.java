@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.lab.Cut;
+import io.selvedge.lab.Dig;
 import io.selvedge.lab.ServiceCall;
 import io.selvedge.lab.ServiceManifest;
 import io.selvedge.node.status.OperationLedger;
@@ -26,8 +27,8 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What applications feel of services, on real nodes: with the cloud, and then without (S1-S4, P4).
- * Needs root.
+ * What applications feel of services, on real nodes: with the cloud, and then without (S1-S4, D2,
+ * D5, P4). Needs root.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ServicesIT {
@@ -35,6 +36,9 @@ class ServicesIT {
     private static final String TILL = "10.96.0.10";
     private static final String DESK = "10.96.0.11";
     private static final String APART = "10.96.0.12";
+
+    private static final String TILLS = "tills.default.svc.global";
+    private static final String DESKS = "desks.default.svc.cluster.local";
 
     @TempDir private Path folder = Path.of("");
 
@@ -54,7 +58,18 @@ class ServicesIT {
                 .apply(lab);
         new ServiceManifest("desk", DESK, "", "", List.of("edge2-a")).apply(lab);
         new ServiceManifest("apart", APART, "", "", List.of("edge3-a")).apply(lab);
+        new ServiceManifest("tills", "None", "", "", List.of("edge2-a", "edge3-a", "cloud1-a"))
+                .apply(lab);
+        new ServiceManifest("desks", "None", "", "", List.of("edge2-a")).apply(lab);
         fabric.calm();
+        for (var pod : List.of("edge1-a", "edge2-a", "edge3-a", "edge4-a")) {
+            await().atMost(SOON)
+                    .until(() ->
+                            Dig.from(lab.netns(pod), "+search", "desk")
+                                    .values()
+                                    .equals(List.of(DESK)));
+        }
+        fabric.names().expect("desk.default.svc.cluster.local", DESK);
     }
 
     @AfterAll
@@ -96,6 +111,39 @@ class ServicesIT {
     }
 
     @Test
+    @Order(1)
+    void aNameListsTheNearestFirstAndIsExplainedAndLogged()
+            throws IOException, InterruptedException {
+        names("edge1-a", TILLS, "edge2-a", "cloud1-a", "edge3-a");
+        names("edge3-a", TILLS, "edge3-a", "cloud1-a", "edge2-a");
+
+        assertThat(selvedge(0, "resolve", TILLS, "--from", fabric.lab().podAddress("edge1-a")))
+                .contains("from edge1: NOERROR", "nearest first")
+                .containsPattern("edge2-a +edge2 +\\S+ +listed +ready; of this site")
+                .containsPattern("edge3-a .* last +its node shares no Community");
+        assertThat(selvedge(0, "resolve", "desk", "--from", "edge1"))
+                .contains("desk.default.svc.cluster.local. A", DESK);
+        assertThat(selvedge(1, "resolve", "example.org", "--from", "edge1"))
+                .contains("SERVFAIL", "there is no upstream");
+        assertThat(fabric.ask("edge1", "metrics"))
+                .containsPattern("dns_responses_total\\{origin=\"zone\",rcode=\"NOERROR\"} [1-9]");
+        var log =
+                ForkedSelvedge.start(
+                        folder.resolve("log"),
+                        "queries",
+                        "--seconds",
+                        "3",
+                        "--socket",
+                        fabric.lab().files().resolve("nodes/edge1/data/node.sock").toString());
+        while (log.process().isAlive()) {
+            Dig.from(fabric.lab().netns("edge1-a"), TILLS);
+        }
+        assertThat(log.said())
+                .containsPattern(
+                        fabric.lab().podAddress("edge1-a") + " +UDP +NOERROR +zone +A +" + TILLS);
+    }
+
+    @Test
     @Order(2)
     void aRestartWritesNothingAndWhatAnotherTakesIsPutBack() {
         var node = fabric.lab().process("edge1");
@@ -132,6 +180,7 @@ class ServicesIT {
                         .formatted((System.nanoTime() - proven) / 1e9));
         assertThat(call("edge1-a", TILL).answerers(5)).containsExactly("cloud1-a");
         answers("edge1-a", DESK, ServiceCall.REFUSED);
+        names("edge1-a", TILLS, "cloud1-a", "edge2-a", "edge3-a");
 
         fabric.calm();
         answers("edge1-a", TILL, "edge2-a");
@@ -151,8 +200,9 @@ class ServicesIT {
         lab.mishaps().switchOn("edge1", false);
         lab.mishaps().switchOn("edge2", true);
         answers("edge1-a", DESK, "edge2-a");
+        names("edge1-a", DESKS, "edge2-a");
         fabric.figure(
-                "a site's ClusterIP is right %.1f s after its power came back"
+                "a site's ClusterIP and name are right %.1f s after its power came back"
                         .formatted((System.nanoTime() - start) / 1e9));
 
         assertThat(lab.podAddress("edge2-a")).isNotEqualTo(address);
@@ -170,6 +220,7 @@ class ServicesIT {
         fabric.lab().mishaps().restart("edge2-a", "edge1", false);
         fabric.look();
         answers("edge2", DESK, "edge2-a");
+        names("edge1-a", DESKS, "edge2-a");
         answers("edge1-a", DESK, "edge2-a");
 
         var call = call("edge1-a", DESK);
@@ -202,6 +253,16 @@ class ServicesIT {
 
     private static ServiceCall call(String from, String address) {
         return new ServiceCall(fabric.lab().netns(from), address, 80);
+    }
+
+    /** Soon these pods, in this order. */
+    private static void names(String from, String name, String... pods) {
+        var addresses = Stream.of(pods).map(fabric.lab()::podAddress).toList();
+        await(from + " asks for " + name)
+                .atMost(SOON)
+                .untilAsserted(() ->
+                        assertThat(Dig.from(fabric.lab().netns(from), name).values())
+                                .isEqualTo(addresses));
     }
 
     /** Soon, and from then on. */
