@@ -3,6 +3,7 @@
 package io.selvedge.acceptance;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.selvedge.lab.Await;
 import io.selvedge.lab.ClearTextCounters;
@@ -158,8 +159,11 @@ table ip proxy {
         awaitRoute("unreachable");
         LabUnderTest.untilSilent(pings, SOON);
         assertThat(lab.awaitCarrying(SOON)).as("%s", lab.notCarrying()).isTrue();
-        assertThat(fabric.ask("cloud1", "explain edge1 cloud2"))
-                .contains("edge1 is closed to the cloud");
+        fabric.awaitClusterPlane();
+        await().atMost(SOON)
+                .untilAsserted(() ->
+                        assertThat(fabric.ask("cloud1", "explain edge1 cloud2"))
+                                .contains("edge1 is closed to the cloud"));
         lab.applyManifests(nodes);
         LabUnderTest.untilAnswered(pings, SOON);
         pings.forEach(Pinger::close);

@@ -151,6 +151,17 @@ final class LabUnderTest implements AutoCloseable {
         return all;
     }
 
+    /**
+     * Until the cloud can ask every node. On a busy machine edges begin their cluster plane up to
+     * two minutes after their tunnels.
+     */
+    void awaitClusterPlane() {
+        long all = lab.topology().nodes().size();
+        if (!Await.until(PATIENCE, () -> membersUp().getOrDefault("cloud1", 0L) == all)) {
+            throw new AssertionError("Up after %s: %s".formatted(PATIENCE, membersUp()));
+        }
+    }
+
     /** Which node sees how many members Up. */
     SortedMap<String, Long> membersUp() {
         var up = new TreeMap<String, Long>();

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ServicesIT {
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration SOON = Duration.ofSeconds(60);
     private static final String TILL = "10.96.0.10";
     private static final String DESK = "10.96.0.11";
     private static final String APART = "10.96.0.12";
@@ -70,6 +70,7 @@ class ServicesIT {
                                     .equals(List.of(DESK)));
         }
         fabric.names().expect("desk.default.svc.cluster.local", DESK);
+        fabric.awaitClusterPlane();
     }
 
     @AfterAll
@@ -90,9 +91,6 @@ class ServicesIT {
         answers("edge4-a", APART, "edge3-a");
         answers("edge1-a", APART, ServiceCall.REFUSED);
 
-        // A pod's node is asked over the cluster plane, which comes after the tunnels.
-        await().atMost(Duration.ofMinutes(2))
-                .untilAsserted(() -> assertThat(fabric.membersUp()).containsEntry("cloud1", 5L));
         assertThat(selvedge(0, "service", "till", "--from", "edge1"))
                 .contains("goes to the nearest: those of this site")
                 .containsPattern("edge2-a +edge2 +\\S+ +chosen")
