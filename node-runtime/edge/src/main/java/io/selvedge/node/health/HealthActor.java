@@ -14,7 +14,6 @@ import io.selvedge.driver.Commands;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeInput;
-import io.selvedge.node.health.Silence.Kind;
 import io.selvedge.node.paths.FpingProber;
 import io.selvedge.node.paths.Knocker;
 import io.selvedge.node.paths.Prober;
@@ -23,17 +22,13 @@ import io.selvedge.paths.Distances;
 import io.selvedge.paths.Health;
 import io.selvedge.paths.Knock;
 import io.selvedge.paths.PeerHealth;
-import io.selvedge.paths.PeerHealth.Fault;
-import io.selvedge.paths.PeerHealth.Step;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.paths.Proofs;
-import io.selvedge.paths.Proofs.Proof;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.service.LinkStates;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -56,23 +51,6 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
 
     /** After an answer that may be good news, which somebody waits for. */
     private static final Duration SOON = Duration.ofMillis(100);
-
-    /** The parts of a node without which no tunnel can stand. */
-    private static final List<String> NEEDED =
-            List.of("routes", "filter", "plan", "ipsec", "ipsec-direct");
-
-    private static final Fault NO_TUNNEL =
-            new Fault(
-                    Step.TUNNEL,
-                    "no tunnel stands: see that the peer runs, and that UDP 500 and 4500 pass between the two");
-    private static final Fault NO_SHORTCUT =
-            Diagnosis.detour("selvedge doctor on the peer's machine may tell why");
-    private static final Fault NO_TCP =
-            new Fault(Step.BEYOND, "pings are answered and TCP is not: a firewall on the way");
-    private static final Fault NO_PROBES =
-            new Fault(
-                    Step.NODE,
-                    "no probe has come back or got lost lately: does fping(8) run here?");
 
     public sealed interface Command {}
 
@@ -139,6 +117,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private final Sizes sizes = new Sizes();
     private final Connections connections = new Connections();
     private final Ways ways;
+    private final Verdicts verdicts;
 
     /** By peer, since when its packets take the path that they take. */
     private Map<String, Long> since = Map.of();
@@ -153,6 +132,15 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         this.parts = parts;
         this.timers = timers;
         this.ways = new Ways(parts.host(), parts.pod());
+        this.verdicts =
+                new Verdicts(
+                        ways,
+                        proofs,
+                        connections,
+                        sizes,
+                        reasons,
+                        parts.board().faults(),
+                        HealthActor::now);
         this.diagnosis = new Diagnosis(parts.host(), parts.knockers());
         var self = context.getSelf();
         this.searches =
@@ -234,15 +222,6 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         return this;
     }
 
-    /** The way of the other family, when no packet passes there while the first carries. */
-    private @Nullable Way fallen(List<Way> all) {
-        return all.stream()
-                .skip(1)
-                .filter(way -> proofs.of(way.target(), now()).health() == Health.DEAD)
-                .findFirst()
-                .orElse(null);
-    }
-
     private Behavior<Command> onAnswered(Answered answer) {
         boolean carried = proofs.of(answer.address(), now()).health() == Health.CARRIES;
         proofs.answered(answer.address(), now());
@@ -310,7 +289,12 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         hurryWhereWaysAreNew(paths);
         var healths = new TreeMap<String, PeerHealth>();
         for (var peer : current.peers().values()) {
-            healths.put(peer.name(), health(current, peer, paths.get(peer.name())));
+            var path = paths.get(peer.name());
+            var health = verdicts.of(current, peer, path);
+            if (path != null && health.health() == Health.CARRIES) {
+                trySize(current, peer, path);
+            }
+            healths.put(peer.name(), health);
         }
         sizes.retain(healths.keySet());
         tryConnections(current);
@@ -344,79 +328,6 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
             since = now;
             parts.hurry().run();
         }
-    }
-
-    private PeerHealth health(Plan current, PeerPlan peer, @Nullable PeerPath path) {
-        var all = ways.of(current, peer);
-        var first = all.getFirst();
-        var proof = proofs.of(first.target(), now());
-        if (path != null && path.state() != PeerPath.State.UP) {
-            return health(peer, Health.DEAD, proof, withoutTunnel(peer, first));
-        }
-        if (proof.health() == Health.CARRIES) {
-            var fallen = fallen(all);
-            if (fallen != null) {
-                return health(peer, Health.DEGRADED, proof, reason(peer, Kind.ANSWERS, fallen));
-            }
-            if (!connections.isAnswered(first.target())) {
-                var why = reason(peer, Kind.CONNECTIONS, first);
-                return health(peer, Health.DEGRADED, proof, why == null ? NO_TCP : why);
-            }
-            if (path != null) {
-                trySize(current, peer, path);
-            }
-        }
-        var fault =
-                switch (proof.health()) {
-                    case DEAD -> reason(peer, Kind.ANSWERS, first);
-                    case DEGRADED ->
-                            new Fault(
-                                    Step.BEYOND,
-                                    "%d of the last probes were lost".formatted(proof.missed()));
-                    case CARRIES -> weakness(peer, path, first);
-                    case UNKNOWN -> proof.equals(Proof.NONE) ? null : NO_PROBES;
-                };
-        return health(peer, proof.health(), proof, fault);
-    }
-
-    private static PeerHealth health(
-            PeerPlan peer, Health health, Proof proof, @Nullable Fault fault) {
-        return new PeerHealth(peer.name(), health, proof.provenAt(), fault);
-    }
-
-    /** A part of this node that fails is reason enough; else it is searched. */
-    private Fault withoutTunnel(PeerPlan peer, Way way) {
-        var own = new TreeMap<>(parts.board().faults().standing());
-        own.keySet().retainAll(NEEDED);
-        var silence = silence(peer, Kind.TUNNEL, way);
-        var found = reasons.of(silence);
-        if (own.isEmpty()) {
-            return found != null ? found : reasons.isSought(silence) ? Fault.SOUGHT : NO_TUNNEL;
-        }
-        return new Fault(
-                Step.NODE,
-                own.entrySet().stream()
-                        .map(each -> each.getKey() + ": " + each.getValue())
-                        .collect(Collectors.joining("; ")));
-    }
-
-    /** Of a way that carries. Between two NATs the relay is all that is planned, and no detour. */
-    private @Nullable Fault weakness(PeerPlan peer, @Nullable PeerPath path, Way way) {
-        if (path == null || path.way() != PeerPath.Way.RELAY || peer.connection() == null) {
-            return sizes.fault(peer.name());
-        }
-        var silence = silence(peer, Kind.SHORTCUT, way);
-        var found = reasons.of(silence);
-        return found != null || reasons.isSought(silence) ? found : NO_SHORTCUT;
-    }
-
-    private @Nullable Fault reason(PeerPlan peer, Kind kind, Way way) {
-        return reasons.of(silence(peer, kind, way));
-    }
-
-    private Silence silence(PeerPlan peer, Kind kind, Way way) {
-        boolean fell = proofs.of(way.target(), now()).provenAt() != Proof.NEVER;
-        return new Silence(peer, kind, way, fell);
     }
 
     private void searchReasons(Plan current) {
