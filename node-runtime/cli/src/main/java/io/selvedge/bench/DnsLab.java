@@ -79,6 +79,7 @@ record DnsLab(Progress progress) implements Benchmark {
         edge.stop().learn(CROWD).start();
         double without = edge.settledRss();
         Files.delete(options);
+        edge.stop().start(); // The rivals listen at its address.
         progress.print("the API server gets the same, for CoreDNS");
         CROWD.create(lab, 0);
         try (var coreDns = CoreDns.start(lab, EDGE, programs, "127.0.0.1:9")) {
