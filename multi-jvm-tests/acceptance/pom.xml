@@ -61,7 +61,7 @@
             <dependency>io.selvedge:cloud:test-jar</dependency>
             <dependency>io.selvedge:simulator:test-jar</dependency>
           </dependenciesToScan>
-          <forkCount>3</forkCount>
+          <!-- Two fill two cores; a third only makes all wait, up to fifty for one processor. -->
           <!-- Simulated worlds compute, and laboratories wait: so they begin together. -->
           <runOrder>reversealphabetical</runOrder>
         </configuration>

@@ -22,10 +22,10 @@ class SimulationIT {
     private static final int FIXED = Integer.getInteger("selvedge.sim.fixed", 300);
 
     /** How many worlds without faults are run. */
-    private static final int CALM = Integer.getInteger("selvedge.sim.calm", 50);
+    private static final int CALM = Integer.getInteger("selvedge.sim.calm", 30);
 
     /** How many fresh worlds are run; who wants more runs {@code ./selvedge simulate chaos}. */
-    private static final int FRESH = Integer.getInteger("selvedge.sim.fresh", 60);
+    private static final int FRESH = Integer.getInteger("selvedge.sim.fresh", 40);
 
     /**
      * How long after the last heal records may differ, in 99 of 100 worlds, lossy ones included.

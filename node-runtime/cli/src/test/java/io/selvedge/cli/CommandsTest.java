@@ -52,7 +52,8 @@ class CommandsTest {
         assertThat(examples).as(name).isNotEmpty();
         for (var example : examples) {
             assertThat(example).startsWith(name);
-            assertThatCode(() -> Selvedge.commandLine().parseArgs(arguments(example)))
+            assertThatCode(() ->
+                            Selvedge.commandLine(arguments(example)).parseArgs(arguments(example)))
                     .as(example)
                     .doesNotThrowAnyException();
         }
@@ -101,7 +102,7 @@ class CommandsTest {
     }
 
     private static CommandSpec spec(String name) {
-        var line = Selvedge.commandLine();
+        var line = Selvedge.commandLine(arguments(name));
         for (var word : arguments(name)) {
             line = Objects.requireNonNull(line.getSubcommands().get(word));
         }
@@ -129,7 +130,7 @@ class CommandsTest {
     private static String run(String line) {
         var out = new StringWriter();
         int code =
-                Selvedge.commandLine()
+                Selvedge.commandLine(arguments(line))
                         .setOut(new PrintWriter(out))
                         .setErr(new PrintWriter(out))
                         .execute(arguments(line));
