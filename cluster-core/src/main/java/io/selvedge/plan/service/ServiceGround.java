@@ -20,17 +20,27 @@ import org.jspecify.annotations.Nullable;
  * @param pods the node's own pod CIDRs
  * @param tunnels the devices of tunnels
  * @param bridge the one of own pods
+ * @param ownPorts on which the node itself listens, so that no NodePort may take them
  */
 public record ServiceGround(
-        SortedSet<Cidr> ranges, SortedSet<Cidr> pods, SortedSet<String> tunnels, String bridge) {
+        SortedSet<Cidr> ranges,
+        SortedSet<Cidr> pods,
+        SortedSet<String> tunnels,
+        String bridge,
+        SortedSet<Integer> ownPorts) {
     /** Of a node whose pods are another CNI's. */
     static final ServiceGround FOREIGN =
-            new ServiceGround(new TreeSet<>(), new TreeSet<>(), new TreeSet<>(), "");
+            new ServiceGround(
+                    new TreeSet<>(), new TreeSet<>(), new TreeSet<>(), "", new TreeSet<>());
+
+    /** Of IKE and of names; and as they are shipped, of {@code global}, LANs and enrolment. */
+    private static final List<Integer> ALWAYS_OWN = List.of(500, 4500, 53, 1053, 7947, 7949);
 
     public ServiceGround {
         ranges = Collections.unmodifiableSortedSet(Cidr.merged(ranges));
         pods = Collections.unmodifiableSortedSet(new TreeSet<>(pods));
         tunnels = Collections.unmodifiableSortedSet(new TreeSet<>(tunnels));
+        ownPorts = Collections.unmodifiableSortedSet(new TreeSet<>(ownPorts));
     }
 
     /** Null where the node has no pods that Selvedge attaches: another's proxy serves there. */
@@ -41,15 +51,24 @@ public record ServiceGround(
         var conflist = plan.cni().firstEntry().getValue().resource();
         var ranges = new TreeSet<Cidr>();
         var tunnels = new TreeSet<String>();
+        var ports = new TreeSet<>(ALWAYS_OWN);
         // Both sort behind the pairs, of which a connector has very many.
         for (var planned : plan.filter().tailMap("s").values()) {
             switch (planned.resource()) {
                 case FilterResource.Services(var range) -> ranges.add(range);
-                case FilterResource.Skeleton skeleton -> tunnels.addAll(skeleton.tunnelDevices());
+                case FilterResource.Skeleton skeleton -> {
+                    tunnels.addAll(skeleton.tunnelDevices());
+                    ports.addAll(
+                            List.of(
+                                    skeleton.controlPort(),
+                                    skeleton.gatewayPort(),
+                                    skeleton.clusterPort(),
+                                    skeleton.apiPort()));
+                }
                 default -> {}
             }
         }
-        return new ServiceGround(ranges, conflist.podCidrs(), tunnels, conflist.bridge());
+        return new ServiceGround(ranges, conflist.podCidrs(), tunnels, conflist.bridge(), ports);
     }
 
     /** The node's own address among its pods, one of each family that they have. */

@@ -85,8 +85,19 @@ public final class ServicePlanner {
         return all;
     }
 
+    /** Whether its NodePort is not served, because the node itself needs that port. */
+    public boolean isWithheld(ServiceSpec.Port port) {
+        return port.nodePort() != 0 && around.ground().ownPorts().contains(port.nodePort());
+    }
+
+    /** Whether it has endpoints, and none of them has this port. */
+    public boolean isUnmatched(ServiceSpec.Port port) {
+        return !candidates.isEmpty()
+                && candidates.stream().allMatch(each -> each.pod().target(port) == 0);
+    }
+
     private List<Kind> nodePorts(ServiceSpec.Port port) {
-        if (port.nodePort() == 0) {
+        if (port.nodePort() == 0 || isWithheld(port)) {
             return List.of();
         }
         return spec.options().externalLocal()

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -58,6 +59,37 @@ class ChoiceTest {
     void stepsThatEndBeforeAllAreABoundary() {
         assertThat(verdicts(nearest(List.of(pod(16), pod(0)), Nearness.NODE, Nearness.SITE)))
                 .isEqualTo("ALL: ; 0.7 NOT_NEAREST, 16.7 NOT_NEAREST");
+    }
+
+    @Test
+    void noNodePortTakesAPortThatTheNodeNeeds() {
+        var till = till(pod(2));
+        var ports = new TreeSet<ServiceSpec.Port>();
+        for (int port : List.of(500, 4500, 53, 7946, 7947, 7948, 2551, 443)) {
+            ports.add(new ServiceSpec.Port("p" + port, "UDP", port, 5353, port));
+        }
+
+        assertThat(plant.planner(till.reachedBy(till.clusterIps(), ports)).frontends())
+                .map(Frontend::entry)
+                .filteredOn(entry -> entry.kind() != Frontend.Kind.CLUSTER_IP)
+                .map(Frontend.Entry::port)
+                .containsOnly(443);
+    }
+
+    @Test
+    void aNameListsTheDeadLastAndTheUnreadyNotAtAll() {
+        plant.link(2, State.DEAD, 0);
+
+        assertThat(
+                        plant.planner(
+                                        till(
+                                                pod(1, Traits.PLAIN.in(Condition.UNREADY)),
+                                                pod(2),
+                                                pod(16)))
+                                .listed(true))
+                .filteredOn(Listed::isNamed)
+                .map(each -> each.candidate().pod().name())
+                .containsExactly("till-16", "till-2");
     }
 
     @Test

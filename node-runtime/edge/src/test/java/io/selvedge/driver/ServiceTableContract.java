@@ -27,7 +27,8 @@ public abstract class ServiceTableContract {
                     cidrs("10.96.0.0/16", "10.100.0.0/24", "fd96::/112"),
                     cidrs("10.244.1.0/24", "fd44:0:0:1::/64"),
                     new TreeSet<>(List.of("ipsec0", "ipsec1")),
-                    "cni0");
+                    "cni0",
+                    new TreeSet<>());
 
     private static final Frontend TILL = tcp("10.96.0.5", "10.244.1.10", "10.244.2.10");
     private static final Frontend DESK = tcp("fd96::6", "fd44:0:0:2::10");
