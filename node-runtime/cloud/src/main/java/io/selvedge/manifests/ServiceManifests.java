@@ -59,6 +59,12 @@ final class ServiceManifests {
         var spec = document.get("spec", "spec: { clusterIP: 10.96.0.5, ports: [{ port: 80 }] }");
         var ports = new TreeSet<Port>();
         for (var port : items(spec, "ports")) {
+            var node = port.find("nodePort");
+            if (node != null && text(spec, "type").equals("ClusterIP")) {
+                throw node.fault(
+                        "a Service of type ClusterIP has none",
+                        "write type: NodePort, or take it away");
+            }
             ports.add(port(port));
         }
         var addresses = clusterIps(spec);
@@ -180,8 +186,12 @@ final class ServiceManifests {
     }
 
     private static int affinitySeconds(YamlField spec) throws ManifestFault {
-        if (!text(spec, "sessionAffinity").equals("ClientIP")) {
+        var affinity = spec.find("sessionAffinity");
+        if (affinity == null || affinity.text().equals("None")) {
             return 0;
+        }
+        if (!affinity.text().equals("ClientIP")) {
+            throw affinity.fault("is no affinity", "write ClientIP or None");
         }
         var config = spec.find("sessionAffinityConfig");
         var client = config == null ? null : config.find("clientIP");

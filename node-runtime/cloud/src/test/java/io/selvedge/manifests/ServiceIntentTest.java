@@ -218,6 +218,17 @@ class ServiceIntentTest {
                 .isEmpty();
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "sessionAffinity: ClientIP, sessionAffinity: clientip, is no affinity",
+        "type: NodePort, type: ClusterIP, a Service of type ClusterIP has none"
+    })
+    void whatKubernetesRefusesIsRefused(String right, String wrong, String problem) {
+        assertThat(loaded(SERVICE.replace(right, wrong)).errors())
+                .extracting(ManifestError::problem)
+                .containsExactly(problem);
+    }
+
     @Test
     void twoServicesHaveNoNodePortInCommon() {
         var loaded =
