@@ -10,6 +10,7 @@ import io.selvedge.command.Table;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -24,7 +25,7 @@ import picocli.CommandLine.Spec;
         name = "service",
         description = {
             "Which endpoints of a service get a node's connections, by which rule of nearness, and why the",
-            "others do not. Ends with 1 where connections are refused."
+            "others do not. Ends with 1 where none can answer."
         },
         footer = {"  selvedge service till", "  selvedge service shop/till --from edge1 -o json"})
 public final class ServiceCommand implements Callable<Integer> {
@@ -55,11 +56,16 @@ public final class ServiceCommand implements Callable<Integer> {
         }
         var answer = new Shown(api.ask("service", asked));
         output.print(spec.commandLine().getOut(), () -> text(answer), answer::fields);
-        return (answer.objects("ports").stream()
-                                .anyMatch(port -> port.text("rule").equals("refused"))
+        return (answer.objects("ports").stream().anyMatch(ServiceCommand::fails)
                         ? ExitCode.FAILED
                         : ExitCode.DONE)
                 .code();
+    }
+
+    /** By a Local policy, most nodes are meant to refuse what comes from outside. */
+    private static boolean fails(Shown port) {
+        return Set.of("refused", "kube-proxy").contains(port.text("rule"))
+                && !port.text("at").endsWith("from outside");
     }
 
     private static String text(Shown answer) {
@@ -75,7 +81,7 @@ public final class ServiceCommand implements Callable<Integer> {
                                                 ? "cannot tell which pods it runs"
                                                 : "knows its pods by " + source));
         for (var port : answer.objects("ports")) {
-            var table = new Table("POD", "NODE", "ADDRESS", "VERDICT", "WHY", "SINCE");
+            var table = new Table("POD", "NODE", "ADDRESS", "VERDICT", "SINCE", "WHY");
             port.objects("endpoints")
                     .forEach(each ->
                             table.row(
@@ -83,8 +89,8 @@ public final class ServiceCommand implements Callable<Integer> {
                                     each.text("node"),
                                     each.text("address"),
                                     each.text("verdict"),
-                                    each.text("why"),
-                                    each.time("since")));
+                                    each.time("since"),
+                                    each.text("why")));
             text.append(
                     "\n%s %s\n%s"
                             .formatted(port.text("at"), rule(port.text("rule")), table.filled()));
@@ -98,6 +104,8 @@ public final class ServiceCommand implements Callable<Integer> {
     private static String rule(String word) {
         return switch (word) {
             case "refused" -> "is refused: no endpoint can answer";
+            case "kube-proxy" ->
+                    "is left to a kube-proxy: Selvedge has no endpoint that can answer";
             case "all" -> "goes to all that can answer";
             case "local-policy" -> "stays on this node, by its traffic policy";
             case "node-hints", "zone-hints" ->

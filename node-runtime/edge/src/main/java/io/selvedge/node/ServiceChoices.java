@@ -33,9 +33,11 @@ final class ServiceChoices {
     private static final int ENDPOINTS_MAX = 100;
 
     private final View view;
+    private final boolean besideKubeProxy;
     private int room = ENDPOINTS_MAX;
 
-    private ServiceChoices(View view) {
+    private ServiceChoices(View view, boolean besideKubeProxy) {
+        this.besideKubeProxy = besideKubeProxy;
         this.view = view;
     }
 
@@ -116,10 +118,13 @@ final class ServiceChoices {
             notes.add(
                     "it has no rules for services: its pods are another CNI's, and a kube-proxy serves them");
         } else {
-            var account = new ServiceChoices(view);
+            var account =
+                    new ServiceChoices(
+                            view, board.notes().standing().containsKey(ServiceKeeper.PART));
             planner.choices().stream()
                     .filter(each -> each.entry().kind() != Frontend.Kind.NODE_PORT_OF_PEERS)
                     .forEach(each -> ports.add(account.port(each)));
+            believed.spec().ports().forEach(port -> notes.addAll(notes(planner, port)));
             if (ports.isEmpty()) {
                 notes.add(
                         believed.spec().clusterIps().isEmpty()
@@ -133,6 +138,21 @@ final class ServiceChoices {
         fields.put("notes", notes);
         fields.put("ports", ports);
         return fields;
+    }
+
+    private static List<String> notes(ServicePlanner planner, ServiceSpec.Port port) {
+        var notes = new ArrayList<String>();
+        if (planner.isWithheld(port)) {
+            notes.add(
+                    "nodePort %d is not served, since the node itself needs that port: take one from 30000 to 32767"
+                            .formatted(port.nodePort()));
+        }
+        if (planner.isUnmatched(port)) {
+            notes.add(
+                    "no EndpointSlice has a port named '%s': name it as the Service does"
+                            .formatted(port.name()));
+        }
+        return notes;
     }
 
     /** The same fields of what another node says. */
@@ -184,17 +204,17 @@ final class ServiceChoices {
                                                     ? ""
                                                     : " from outside");
                 });
-        fields.put(
-                "rule",
-                judged.isEmpty() || judged.getFirst().verdict() != Choice.Verdict.CHOSEN
-                        ? "refused"
-                        : word(chosen.choice().rule()));
+        boolean none = judged.isEmpty() || judged.getFirst().verdict() != Choice.Verdict.CHOSEN;
+        var otherwise = besideKubeProxy ? "kube-proxy" : "refused";
+        fields.put("rule", none ? otherwise : word(chosen.choice().rule()));
         fields.put("more", judged.size() - shown.size());
-        fields.put("endpoints", shown.stream().map(each -> endpoint(each, chosen.port())).toList());
+        fields.put(
+                "endpoints",
+                shown.stream().map(each -> endpoint(each, chosen.port(), none)).toList());
         return fields;
     }
 
-    private Map<String, Object> endpoint(Judged judged, ServiceSpec.Port port) {
+    private Map<String, Object> endpoint(Judged judged, ServiceSpec.Port port, boolean none) {
         var pod = judged.candidate().pod();
         var grant = pod.node() == null ? null : view.grant(pod.node());
         var fields = new LinkedHashMap<String, Object>();
@@ -204,7 +224,11 @@ final class ServiceChoices {
                 "address",
                 new Frontend.Backend(judged.candidate().address(), pod.target(port)).toString());
         fields.put("verdict", word(judged.verdict()));
-        fields.put("why", why(judged));
+        fields.put(
+                "why",
+                none && judged.verdict() == Choice.Verdict.NOT_NEAREST
+                        ? "it lies beyond the last step of selvedge.io/nearest"
+                        : why(judged));
         fields.put("since", since(judged));
         return fields;
     }
@@ -221,7 +245,7 @@ final class ServiceChoices {
                             }
                             + (judged.candidate().pod().traits().condition()
                                             == ServiceSpec.Condition.DRAINING
-                                    ? "; it is ending, and no other is ready"
+                                    ? "; it is ending, and none that is ready may answer"
                                     : claimed
                                             ? "; its node says that it is ready, and the API does not yet"
                                             : "");

@@ -186,7 +186,7 @@ public final class ServiceKeeper {
             }
             backoff = backoff.reset();
             parts.board().faults().clear(PART);
-            return millis + RIVAL_MILLIS;
+            return rivalDue > millis ? rivalDue : millis + RIVAL_MILLIS;
         } catch (IOException failed) {
             parts.board()
                     .faults()

@@ -27,7 +27,7 @@ final class KubeProxy {
         var where = where(netlink, commands);
         return where == null
                 ? null
-                : "a kube-proxy has rules here (%s). Selvedge answers first; that one only where Selvedge knows no endpoint. Take it off this node and run 'kube-proxy --cleanup', or set selvedge.node.services.enabled = off"
+                : "a kube-proxy has rules here (%s). Selvedge answers first; that one gets what Selvedge would refuse, and may lose it. Take it off this node and run 'kube-proxy --cleanup', or set selvedge.node.services.enabled = off"
                         .formatted(where);
     }
 
