@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +18,10 @@ import org.jspecify.annotations.Nullable;
  * 8080 and UDP 8053 with its name.
  */
 record Pods(LabPaths paths) {
+    /** Not socat, whose children take each other's datagrams, and then hang. */
+    private static final String ANSWER_DATAGRAMS =
+            "$s = IO::Socket::IP->new(LocalHost => '::', LocalPort => 8053, Proto => 'udp', V6Only => 0); $s->send(\"$ARGV[0]\\n\") while defined $s->recv($_, 9)";
+
     /** As a kubelet writes it, on a host whose own search path is {@code lan}. */
     private static final String RESOLV_CONF =
 """
@@ -75,22 +80,16 @@ options ndots:5
 
     /** Starts its servers. */
     void serve(String pod) {
-        var answer = "SYSTEM:%secho " + pod;
-        for (var server :
-                List.of(
-                        List.of("TCP6-LISTEN:8080,reuseaddr,fork,backlog=128", ""),
-                        List.of("UDP6-RECVFROM:8053,fork", "read line; "))) {
-            Exec.must(
-                    paths.netns(pod)
-                            .enter(
-                                    List.of(
-                                            "sh",
-                                            "-c",
-                                            "setsid socat \"$0\" \"$1\" </dev/null >/dev/null 2>&1 &",
-                                            server.getFirst(),
-                                            answer.formatted(server.getLast()))),
-                    "");
-        }
+        detach(pod, "socat", "TCP6-LISTEN:8080,reuseaddr,fork,backlog=128", "SYSTEM:echo " + pod);
+        detach(pod, "perl", "-MIO::Socket::IP", "-e", ANSWER_DATAGRAMS, pod);
+    }
+
+    private void detach(String pod, String... command) {
+        var words =
+                new ArrayList<>(
+                        List.of("sh", "-c", "setsid \"$@\" </dev/null >/dev/null 2>&1 &", "sh"));
+        words.addAll(List.of(command));
+        Exec.must(paths.netns(pod).enter(words), "");
     }
 
     void remove(LabTopology.Pod pod) {
