@@ -93,6 +93,16 @@ public final class RecordCodec {
         }
     }
 
+    /** The same, of the whole body. */
+    public static @Nullable Payload payloadOf(RecordType type, Bytes body) throws MalformedRecord {
+        try {
+            return PayloadCodec.decode(
+                    type, RecordBodyProto.parseFrom(body.toArray()).getPayload().toByteArray());
+        } catch (InvalidProtocolBufferException notProtobuf) {
+            throw new MalformedRecord("payload", String.valueOf(notProtobuf.getMessage()));
+        }
+    }
+
     private static Header header(HeaderProto header) throws MalformedRecord {
         int type = WireFields.number("header.type", header.getType(), 1, Integer.MAX_VALUE);
         var writer = WireFields.bytes("header.writer", header.getWriter(), 32);

@@ -146,7 +146,9 @@ public final class FabricNode {
 
     /** Takes note that all effects are done: what is held rests on disk. */
     public void settle() {
-        gossip.records().settle();
+        if (services.hasRead()) { // which would fetch them all from there again
+            gossip.records().settle();
+        }
     }
 
     /** The first thing to do: takes in what the enrolment gave, and believes. */

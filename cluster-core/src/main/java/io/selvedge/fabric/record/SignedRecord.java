@@ -88,7 +88,7 @@ public final class SignedRecord {
      */
     public Optional<Statement> statement() {
         try {
-            var payload = RecordCodec.payload(header.type(), RecordCodec.parse(bytes()).payload());
+            var payload = RecordCodec.payloadOf(header.type(), body);
             return Optional.ofNullable(payload).map(said -> new Statement(header, said));
         } catch (MalformedRecord notBelieved) {
             return Optional.empty();

@@ -207,7 +207,7 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
                 }));
     }
 
-    /** An index of what the file holds; the bodies stay there. */
+    /** What the file holds; once the node has settled, the bodies are there alone. */
     private static RecordSet held(RecordFile file) {
         var loaded = file.load();
         if (loaded.found().damaged()) {
@@ -218,7 +218,6 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
         }
         var held = new RecordSet(file);
         loaded.records().forEach(held::merge);
-        held.settle();
         return held;
     }
 

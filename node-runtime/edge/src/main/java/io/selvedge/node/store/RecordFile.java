@@ -48,6 +48,9 @@ public final class RecordFile implements RecordBodies, AutoCloseable {
     private final long floor;
     private long rewriteAbove;
 
+    /** What was read to open it, until that is loaded or outdated. */
+    private @Nullable List<SignedRecord> opened;
+
     /**
      * What became of the files when they were opened.
      *
@@ -70,10 +73,11 @@ public final class RecordFile implements RecordBodies, AutoCloseable {
         }
     }
 
-    private RecordFile(Disk disk, StoreFiles files, RecordIndex index, Found found, long floor) {
+    private RecordFile(Disk disk, StoreFiles files, StoreReading reading, Found found, long floor) {
         this.disk = disk;
         this.files = files;
-        this.index = index;
+        this.index = reading.index();
+        this.opened = reading.records();
         this.found = found;
         this.floor = floor;
         this.rewriteAbove = floor;
@@ -133,12 +137,22 @@ public final class RecordFile implements RecordBodies, AutoCloseable {
         throw new IOException(folder + " changes while it is read: try again");
     }
 
-    static RecordFile of(Disk disk, StoreFiles files, RecordIndex index, Found found, long floor) {
-        return new RecordFile(disk, files, index, found, floor);
+    static RecordFile of(
+            Disk disk, StoreFiles files, StoreReading reading, Found found, long floor) {
+        return new RecordFile(disk, files, reading, found, floor);
     }
 
-    /** Reads all records, in the order in which they came. They are proven, or verified. */
+    /**
+     * All records, in the order in which they came. They are proven, or verified. As the first call
+     * it costs no second reading.
+     */
     public Loaded load() {
+        var known = opened;
+        opened = null;
+        return new Loaded(known == null ? readAll() : known, found);
+    }
+
+    private List<SignedRecord> readAll() {
         var records = new ArrayList<SignedRecord>();
         for (var held : List.copyOf(index.held())) {
             var record = read(held.hash());
@@ -146,7 +160,7 @@ public final class RecordFile implements RecordBodies, AutoCloseable {
                 records.add(record);
             }
         }
-        return new Loaded(records, found);
+        return records;
     }
 
     /**
@@ -208,6 +222,7 @@ public final class RecordFile implements RecordBodies, AutoCloseable {
     }
 
     private List<FramePlace> say(List<Frame> frames) throws IOException {
+        opened = null;
         if (frames.isEmpty()) {
             return List.of();
         }
@@ -245,6 +260,7 @@ public final class RecordFile implements RecordBodies, AutoCloseable {
         }
         var body = files.read(place);
         if (body == null) {
+            opened = null;
             index.remove(hash);
             LOG.atWarn()
                     .addKeyValue("file", place.file().name())

@@ -45,7 +45,7 @@ final class StoreRepair {
         var found =
                 new RecordFile.Found(
                         reading.torn(), !reading.damaged().isEmpty(), reading.isUnproven(), aside);
-        return RecordFile.of(disk, files, reading.index(), found, floor);
+        return RecordFile.of(disk, files, reading, found, floor);
     }
 
     /** All good frames can be found again: a disk without room for more keeps nobody from them. */
