@@ -5,6 +5,7 @@ package io.selvedge.acceptance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.selvedge.disk.AtomicFile;
 import io.selvedge.lab.Cut;
 import io.selvedge.lab.Dig;
 import io.selvedge.lab.ServiceCall;
@@ -142,13 +143,47 @@ class ServicesIT {
     }
 
     @Test
+    @Order(1)
+    void whatIsNotServedAsWrittenIsSaid() throws IOException, InterruptedException {
+        var manifest =
+                new ServiceManifest(
+                                "odd",
+                                "10.96.0.13",
+                                "selvedge.io/nearest: node",
+                                "type: NodePort",
+                                List.of("edge2-a"))
+                        .text(fabric.lab())
+                        .replace(
+                                "{ port: 80,",
+                                "{ name: lost, port: 81 }, { name: web, nodePort: 4500, port: 80,")
+                        .replace("name: ''", "name: web");
+        AtomicFile.write(fabric.lab().intentFolder().resolve("odd.yaml"), manifest);
+        answers("edge2-a", "10.96.0.13", "edge2-a");
+
+        await().atMost(SOON)
+                .untilAsserted(() ->
+                        assertThat(selvedge(1, "service", "odd", "--from", "edge1"))
+                                .contains(
+                                        "it lies beyond the last step of selvedge.io/nearest",
+                                        "nodePort 4500 is not served",
+                                        "no EndpointSlice has a port named 'lost'"));
+    }
+
+    @Test
     @Order(2)
-    void aRestartWritesNothingAndWhatAnotherTakesIsPutBack() {
+    void aRestartWritesNothingAKubeProxyIsSaidAndWhatAnotherTakesIsPutBack()
+            throws IOException, InterruptedException {
         var node = fabric.lab().process("edge1");
         node.kill();
         answers("edge1-a", TILL, "edge2-a");
+        fabric.run("edge1", "nft", "add table ip kube-proxy");
         node.start();
         fabric.awaitCalm();
+        await().atMost(SOON)
+                .untilAsserted(() ->
+                        assertThat(selvedge(1, "service", "apart", "--from", "edge1"))
+                                .contains("is left to a kube-proxy", "nftables, table kube-proxy"));
+        fabric.run("edge1", "nft", "delete table ip kube-proxy");
         assertThat(fabric.operations().get("edge1 services")).startsWith("0,");
 
         fabric.run("edge1", "nft", "flush table inet selvedge-services");
