@@ -28,9 +28,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
-import java.util.stream.DoubleStream;
+import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 
 /**
@@ -99,16 +100,7 @@ record DnsLab(Progress progress) implements Benchmark {
                             rival(lab, names, "unbound", 5303, unbound(lab)));
             contest(servers, "udp").forEach(found);
             contest(servers.subList(0, 2), "tcp").forEach(found);
-            for (var each : List.of(servers.getFirst(), servers.get(2))) {
-                found.accept(
-                        new Figure(
-                                each.server() + "_p99",
-                                "%s, p99 at %d queries a second".formatted(each.server(), RATE),
-                                Unit.SECONDS,
-                                ServiceLab.median(
-                                        DoubleStream.generate(() -> each.p99(RATE, SECONDS))
-                                                .limit(3))));
-            }
+            latencies(List.of(servers.getFirst(), servers.get(2))).forEach(found);
             found.accept(
                     new Figure(
                             "corednsRss",
@@ -171,25 +163,50 @@ record DnsLab(Progress progress) implements Benchmark {
         return answers.getFirst().value();
     }
 
-    /** The first round warms caches and compilers. */
     private static List<Figure> contest(List<DnsPerf> servers, String mode) {
-        var rates = new LinkedHashMap<String, List<Double>>();
+        return inTurns(
+                servers,
+                each -> each.perCpuSecond(mode, SECONDS),
+                (server, rate) ->
+                        new Figure(
+                                server + "_" + mode,
+                                "%s by %s, queries for a second of processor time"
+                                        .formatted(server, mode.toUpperCase(Locale.ROOT)),
+                                Unit.PIECES,
+                                rate));
+    }
+
+    private static List<Figure> latencies(List<DnsPerf> servers) {
+        return inTurns(
+                servers,
+                each -> each.p99(RATE, SECONDS),
+                (server, p99) ->
+                        new Figure(
+                                server + "_p99",
+                                "%s, p99 at %d queries a second".formatted(server, RATE),
+                                Unit.SECONDS,
+                                p99));
+    }
+
+    /** The median of each; the first round warms caches and compilers. */
+    private static List<Figure> inTurns(
+            List<DnsPerf> servers,
+            ToDoubleFunction<DnsPerf> turn,
+            BiFunction<String, Double, Figure> figure) {
+        var seen = new LinkedHashMap<String, List<Double>>();
         for (int round = 0; round <= ROUNDS; round++) {
             servers.forEach(each ->
-                    rates.computeIfAbsent(each.server(), _ -> new ArrayList<>())
-                            .add(each.perCpuSecond(mode, SECONDS)));
+                    seen.computeIfAbsent(each.server(), _ -> new ArrayList<>())
+                            .add(turn.applyAsDouble(each)));
         }
-        return rates.entrySet().stream()
+        return seen.entrySet().stream()
                 .map(each ->
-                        new Figure(
-                                each.getKey() + "_" + mode,
-                                "%s by %s, queries for a second of processor time"
-                                        .formatted(each.getKey(), mode.toUpperCase(Locale.ROOT)),
-                                Unit.PIECES,
+                        figure.apply(
+                                each.getKey(),
                                 ServiceLab.median(
                                         each.getValue().stream()
                                                 .skip(1)
-                                                .mapToDouble(rate -> rate))))
+                                                .mapToDouble(value -> value))))
                 .toList();
     }
 
