@@ -3,6 +3,7 @@
 package io.selvedge.bench;
 
 import io.selvedge.driver.netlink.Netlink;
+import io.selvedge.driver.nft.service.NftServiceTable;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.Netns;
 import java.io.IOException;
@@ -15,6 +16,7 @@ import java.util.concurrent.locks.LockSupport;
  * make each dearer.
  */
 record Commits(Netlink netlink) implements AutoCloseable {
+    private static final int INET = 1;
     private static final Duration PATIENCE = Duration.ofMinutes(5);
     private static final Duration PAUSE_MIN = Duration.ofNanos(200_000);
 
@@ -22,23 +24,43 @@ record Commits(Netlink netlink) implements AutoCloseable {
         return new Commits(netns.inside(() -> new Netlink(0)));
     }
 
-    /** Seconds from the beginning of a cause until so many are made, to a hundredth of them. */
-    double seconds(int transactions, Runnable cause) {
+    /** Seconds from the beginning of a cause until the next one is made, to a hundredth of them. */
+    double untilNext(Runnable cause) {
         try {
             int before = netlink.generation();
-            long start = System.nanoTime();
-            cause.run();
-            while (netlink.generation() - before < transactions) {
-                long waited = System.nanoTime() - start;
-                if (waited > PATIENCE.toNanos() || Thread.currentThread().isInterrupted()) {
-                    throw new LabException("a change has not reached the kernel");
-                }
-                LockSupport.parkNanos(Math.max(PAUSE_MIN.toNanos(), waited / 100));
-            }
-            return (System.nanoTime() - start) / 1e9;
+            return seconds(cause, () -> netlink.generation() != before);
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
+    }
+
+    /**
+     * Likewise, until the table of services has its rules, which come last. Nothing is counted
+     * here: in so long a time a node also writes other tables.
+     */
+    double untilServing(Runnable cause) {
+        try {
+            return seconds(cause, () -> netlink.hasChain(INET, NftServiceTable.NAME, "services"));
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+
+    private interface Question {
+        boolean holds() throws IOException;
+    }
+
+    private static double seconds(Runnable cause, Question done) throws IOException {
+        long start = System.nanoTime();
+        cause.run();
+        while (!done.holds()) {
+            long waited = System.nanoTime() - start;
+            if (waited > PATIENCE.toNanos() || Thread.currentThread().isInterrupted()) {
+                throw new LabException("a change has not reached the kernel");
+            }
+            LockSupport.parkNanos(Math.max(PAUSE_MIN.toNanos(), waited / 100));
+        }
+        return (System.nanoTime() - start) / 1e9;
     }
 
     @Override

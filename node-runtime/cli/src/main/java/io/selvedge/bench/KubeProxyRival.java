@@ -126,13 +126,11 @@ conntrack: { maxPerCore: 0, min: 0, tcpEstablishedTimeout: 0s, tcpCloseWaitTimeo
                                         .formatted(ServiceCrowd.endpoints(service, changes))));
         var asking = new double[1];
         double seconds =
-                commits.seconds(
-                        1,
-                        () -> {
-                            long start = System.nanoTime();
-                            Exec.must(patch, "");
-                            asking[0] = (System.nanoTime() - start) / 1e9;
-                        });
+                commits.untilNext(() -> {
+                    long start = System.nanoTime();
+                    Exec.must(patch, "");
+                    asking[0] = (System.nanoTime() - start) / 1e9;
+                });
         awaitRest();
         return seconds - asking[0];
     }

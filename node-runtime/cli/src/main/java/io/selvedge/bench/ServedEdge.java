@@ -47,8 +47,8 @@ final class ServedEdge implements AutoCloseable {
     /** A node takes no more from one sender. */
     private static final Duration PACE = Duration.ofMillis(25);
 
-    /** The table goes; then come its sets, their elements, and the rules. */
-    private static final int RELOAD_TRANSACTIONS = 4;
+    /** For so long a node at rest takes less than a tenth of a processor. */
+    private static final Duration REST = Duration.ofSeconds(3);
 
     private final Lab lab;
     private final Signer authority;
@@ -113,9 +113,10 @@ final class ServedEdge implements AutoCloseable {
 
     /** Seconds until it has its rules. */
     double start() {
-        double seconds = commits.seconds(RELOAD_TRANSACTIONS - 1, lab.process(EDGE)::start);
+        double seconds = commits.untilServing(lab.process(EDGE)::start);
         await(() -> lab.status(EDGE) != null);
-        Await.pass(Duration.ofSeconds(10)); // for the rest of its start
+        Await.pass(Duration.ofSeconds(10)); // in which it finds that its peers are off
+        awaitRest();
         return seconds;
     }
 
@@ -134,9 +135,21 @@ final class ServedEdge implements AutoCloseable {
     /** Seconds from the deletion of its table until that is whole again. */
     double reload() {
         var request = nft("delete table " + NftServiceTable.TABLE);
-        double seconds = commits.seconds(RELOAD_TRANSACTIONS, () -> Exec.must(request, ""));
-        Await.pass(Duration.ofSeconds(2));
+        double seconds = commits.untilServing(() -> Exec.must(request, ""));
+        awaitRest();
         return seconds;
+    }
+
+    /**
+     * What follows a start or a load, such as a second look at the table, is not the next one's
+     * cost.
+     */
+    private void awaitRest() {
+        await(() -> {
+            var before = processes().time();
+            Await.pass(REST);
+            return processes().time().minus(before).compareTo(REST.dividedBy(10)) < 0;
+        });
     }
 
     /** Seconds until one pod's new address is in the kernel. */
@@ -150,15 +163,13 @@ final class ServedEdge implements AutoCloseable {
                 SignedDatagram.seal(
                         connector.signer(), new GossipMessage.Push(List.of(sign(spec).bytes())));
         double seconds =
-                commits.seconds(
-                        1,
-                        () -> {
-                            try {
-                                socket.write(ByteBuffer.wrap(datagram.toArray()));
-                            } catch (IOException failed) {
-                                throw new UncheckedIOException(failed);
-                            }
-                        });
+                commits.untilNext(() -> {
+                    try {
+                        socket.write(ByteBuffer.wrap(datagram.toArray()));
+                    } catch (IOException failed) {
+                        throw new UncheckedIOException(failed);
+                    }
+                });
         LockSupport.parkNanos(PACE.toNanos());
         return seconds;
     }
@@ -192,7 +203,7 @@ final class ServedEdge implements AutoCloseable {
 
     private static void await(BooleanSupplier condition) {
         if (!Await.until(PATIENCE, condition)) {
-            throw new LabException(EDGE + " does not start");
+            throw new LabException(EDGE + " does not come to rest");
         }
     }
 

@@ -26,6 +26,8 @@ public final class Netlink implements AutoCloseable {
     /** The group that hears of changes of nftables, as a mask. */
     public static final int NFTABLES = 1 << 6;
 
+    private static final int NFT_GETTABLE = 10 << 8 | 1;
+    private static final int NFT_GETCHAIN = 10 << 8 | 4;
     private static final int NFT_GETGEN = 10 << 8 | 16;
 
     private static final int AF_NETLINK = 16;
@@ -169,6 +171,35 @@ public final class Netlink implements AutoCloseable {
                 new NetlinkRequest().message(NFT_GETGEN, NetlinkRequest.ACK, 0, 0),
                 answer -> found[0] = answer.get(1).number());
         return found[0];
+    }
+
+    /** Of nftables; a family is one of the NFPROTO_ numbers. */
+    public boolean hasTable(int family, String table) throws IOException {
+        return has(
+                new NetlinkRequest()
+                        .message(NFT_GETTABLE, NetlinkRequest.ACK, family, 0)
+                        .text(1, table));
+    }
+
+    /** Likewise. */
+    public boolean hasChain(int family, String table, String chain) throws IOException {
+        return has(
+                new NetlinkRequest()
+                        .message(NFT_GETCHAIN, NetlinkRequest.ACK, family, 0)
+                        .text(1, table)
+                        .text(3, chain));
+    }
+
+    private boolean has(NetlinkRequest question) throws IOException {
+        try {
+            ask(question, _ -> {});
+            return true;
+        } catch (Refused refused) {
+            if (refused.isAbsence()) {
+                return false;
+            }
+            throw refused;
+        }
     }
 
     @Override

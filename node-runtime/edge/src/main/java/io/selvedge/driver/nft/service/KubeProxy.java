@@ -4,7 +4,6 @@ package io.selvedge.driver.nft.service;
 
 import io.selvedge.driver.Commands;
 import io.selvedge.driver.netlink.Netlink;
-import io.selvedge.driver.netlink.NetlinkRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,8 +13,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Finds the rules of a kube-proxy, which stay when it is gone. */
 final class KubeProxy {
-    private static final int GETTABLE = SetElements.NFTABLES | 1;
-    private static final int GETCHAIN = SetElements.NFTABLES | 4;
     private static final List<Integer> FAMILIES = List.of(2, 10);
     private static final Path LEGACY = Path.of("/proc/thread-self/net/ip_tables_names");
     private static final String CHAIN = "KUBE-SERVICES";
@@ -33,19 +30,10 @@ final class KubeProxy {
 
     private static @Nullable String where(Netlink netlink, Commands commands) throws IOException {
         for (int family : FAMILIES) {
-            if (has(
-                    netlink,
-                    new NetlinkRequest()
-                            .message(GETTABLE, NetlinkRequest.ACK, family, 0)
-                            .text(1, "kube-proxy"))) {
+            if (netlink.hasTable(family, "kube-proxy")) {
                 return "nftables, table kube-proxy";
             }
-            if (has(
-                    netlink,
-                    new NetlinkRequest()
-                            .message(GETCHAIN, NetlinkRequest.ACK, family, 0)
-                            .text(1, "nat")
-                            .text(3, CHAIN))) {
+            if (netlink.hasChain(family, "nat", CHAIN)) {
                 return "iptables, chain " + CHAIN;
             }
         }
@@ -67,17 +55,5 @@ final class KubeProxy {
                                         .exit()
                                 == 0;
         return legacy ? "iptables-legacy, chain " + CHAIN : null;
-    }
-
-    private static boolean has(Netlink netlink, NetlinkRequest question) throws IOException {
-        try {
-            netlink.ask(question, _ -> {});
-            return true;
-        } catch (Netlink.Refused refused) {
-            if (refused.isAbsence()) {
-                return false;
-            }
-            throw refused;
-        }
     }
 }
