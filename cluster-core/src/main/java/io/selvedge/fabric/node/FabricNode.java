@@ -146,9 +146,7 @@ public final class FabricNode {
 
     /** Takes note that all effects are done: what is held rests on disk. */
     public void settle() {
-        if (services.hasRead()) { // which would fetch them all from there again
-            gossip.records().settle();
-        }
+        gossip.records().settle();
     }
 
     /** The first thing to do: takes in what the enrolment gave, and believes. */

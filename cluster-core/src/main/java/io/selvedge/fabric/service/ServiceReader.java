@@ -40,11 +40,6 @@ public final class ServiceReader {
         }
     }
 
-    /** Whether it has read all, so that from now on it needs only what changes. */
-    public boolean hasRead() {
-        return writers != null;
-    }
-
     /** What is believed now; null while that is what was given last. */
     public @Nullable Services read(RecordSet held, Trust trust) {
         var heeded = trust.unlimited();

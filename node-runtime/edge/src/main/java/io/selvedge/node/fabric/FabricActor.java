@@ -312,6 +312,8 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
     private Behavior<Command> turn(FabricInput input) throws IOException {
         try {
             perform(node.on(input, clock.instant(), random));
+            node.settle(); // Not at the start: the first turn reads all services, and finds
+            // them at hand.
         } catch (IOException full) {
             board.faults()
                     .say("records", "the disk takes no records: make room; " + full.getMessage());
@@ -349,7 +351,6 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
                                 seen);
             }
         }
-        node.settle();
     }
 
     private void send(IpAddress to, Bytes datagram) {
