@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import javax.tools.ToolProvider;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Compiles each mutant alone, lets the tests of the core run on it in a JVM of its own, and tells
@@ -31,7 +32,7 @@ public final class Mutations {
     }
 
     /** What became of a mutant; {@code by} is empty when it survived. */
-    private record Fate(Mutant mutant, String by, long seconds) {}
+    private record Fate(String by, long seconds) {}
 
     public static void main(String[] arguments) throws IOException, InterruptedException {
         var project = Path.of(System.getProperty("selvedge.project", "../..")).toRealPath();
@@ -45,12 +46,18 @@ public final class Mutations {
                         System.getProperty(
                                 "selvedge.classpath", System.getProperty("java.class.path")));
         var mutations = new Mutations(project, classpath);
+        var failing = mutations.run(null).by();
+        if (!failing.isEmpty()) {
+            System.out.println(
+                    "this fails without a mutant, and would catch each; mend it first: " + failing);
+            System.exit(1);
+        }
         var survivors = new ArrayList<Mutant>();
         int all = 0;
         for (var mutant : Mutant.read(project.resolve(LIST))) {
             if (wanted.matcher(mutant.name()).find()) {
                 var fate = mutations.run(mutant);
-                print(fate);
+                print(mutant, fate);
                 all++;
                 if (fate.by().isEmpty()) {
                     survivors.add(mutant);
@@ -61,19 +68,22 @@ public final class Mutations {
         System.exit(survivors.isEmpty() ? 0 : 1);
     }
 
-    private static void print(Fate fate) {
+    private static void print(Mutant mutant, Fate fate) {
         System.out.printf(
                 "%-34s %4d s  %s%n",
-                fate.mutant().name(), fate.seconds(), fate.by().isEmpty() ? "SURVIVED" : fate.by());
+                mutant.name(), fate.seconds(), fate.by().isEmpty() ? "SURVIVED" : fate.by());
     }
 
-    private Fate run(Mutant mutant) throws IOException, InterruptedException {
+    /** Null runs the tests on the code as it is. */
+    private Fate run(@Nullable Mutant mutant) throws IOException, InterruptedException {
         long start = System.nanoTime();
         var folder = Files.createTempDirectory("mutant");
         try {
-            compile(mutant, folder);
+            if (mutant != null) {
+                compile(mutant, folder);
+            }
             var by = caughtBy(folder);
-            return new Fate(mutant, by, TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start));
+            return new Fate(by, TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start));
         } finally {
             delete(folder);
         }
