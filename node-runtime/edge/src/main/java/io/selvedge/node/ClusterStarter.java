@@ -3,6 +3,8 @@
 package io.selvedge.node;
 
 import akka.actor.typed.ActorRef;
+import io.selvedge.driver.Commands;
+import io.selvedge.driver.ip.StalledConnections;
 import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.fabric.trust.View;
 import io.selvedge.membership.Answers;
@@ -32,10 +34,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -107,6 +111,33 @@ final class ClusterStarter implements AutoCloseable {
         return node.equals(identity.grant().fabricAddress())
                 ? CompletableFuture.completedStage(certificate.take(renewal))
                 : askNode(node, renewal, PATIENCE);
+    }
+
+    /** Has the plane connect anew to those that are back after a cut; waits for nothing. */
+    void reconnect(Set<Subject> peers) {
+        var view = latest;
+        if (view == null || plane == null) {
+            return;
+        }
+        var addresses =
+                peers.stream()
+                        .map(view::grant)
+                        .filter(Objects::nonNull)
+                        .map(grant -> grant.payload().fabricAddress())
+                        .collect(Collectors.toSet());
+        Thread.ofVirtual()
+                .name("reconnect")
+                .start(() -> {
+                    try {
+                        new StalledConnections(new Commands(List.of()), settings.clusterPort())
+                                .end(addresses);
+                    } catch (IOException failed) {
+                        LOG.info(
+                                "connections to {} may rest for two minutes yet: {}",
+                                addresses,
+                                failed.getMessage());
+                    }
+                });
     }
 
     /** The plane, or null before it has started. */

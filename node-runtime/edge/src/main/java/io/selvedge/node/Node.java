@@ -365,7 +365,7 @@ public final class Node implements AutoCloseable {
                             this::onUnanswered,
                             alertness::raise,
                             PRESSURE::isHigh,
-                            core,
+                            core.andThen(new ReturningPeers(cluster::reconnect)),
                             board));
         }
 
