@@ -130,7 +130,7 @@ public final class Registrar {
                 .filter(invited -> invited.isSecret(request.secret()))
                 .orElseThrow(() ->
                         new JoinRefused(
-                                "no invitation of %s has this secret: it was replaced by a later one, or ended; have the node invited again"
+                                "no invitation of %s has this secret: it is mistyped, of another node, replaced by a later one, or ended; have the node invited again"
                                         .formatted(request.node())));
     }
 

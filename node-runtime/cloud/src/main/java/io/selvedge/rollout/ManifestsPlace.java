@@ -53,7 +53,7 @@ public record ManifestsPlace(NodeSettings node, AuthorityFolders folders, Path k
         if (folders.cluster() != null) {
             throw new CommandException(
                     ExitCode.USAGE,
-                    "what is wanted here stands in Kubernetes: see and change it by 'kubectl get nodes,communities,fabrics'");
+                    "what is wanted here stands in Kubernetes: see and change it by 'kubectl get nodes,communities,fabrics' and 'kubectl apply'; in a lab by 'selvedge lab kubectl -- ...'");
         }
         return new FolderIntent(folders.intent());
     }
