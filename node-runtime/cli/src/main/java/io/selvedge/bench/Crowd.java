@@ -30,9 +30,9 @@ record Crowd(int size) {
         }
     }
 
-    /** A grant or a service, and the roster of each. */
+    /** A grant with its roster, and a service, which has none. */
     int records() {
-        return 4 * size;
+        return 3 * size;
     }
 
     /** A file for each site. */
