@@ -25,23 +25,27 @@ import org.slf4j.LoggerFactory;
 public final class FloodBrake {
     public static final String TABLE = "inet selvedge-brake";
 
-    /** Above the {@link SenderLimit}, so that the filter sees whether the flood goes on. */
-    static final int PACKETS_PER_SECOND = 450;
+    /** An IKE daemon that decrypts so many takes a thirtieth of a processor. */
+    static final int PACKETS_PER_SECOND = 150;
 
     /** Of these, those that the node reads; gossip gets by with as few. */
     static final int DATAGRAMS_PER_SECOND = 5;
+
+    /** While it drops more of those, the flood goes on: the filter sees too few to tell. */
+    private static final int STILL_FLOODING_PER_SECOND = 50;
 
     static final long LOOK_MILLIS = 2_000;
     static final long CALM_MILLIS = 60_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(FloodBrake.class);
     private static final Pattern DROPPED =
-            Pattern.compile("([0-9a-f]+[.:][0-9a-f.:]+) [^,{}]*packets (\\d+)");
+            Pattern.compile("([0-9a-f]+[.:][0-9a-f.:]+) [^,{}]*?counter packets (\\d+)");
 
     private final Commands commands;
     private final Map<IpAddress, Long> floodedAt = new TreeMap<>();
     private Map<IpAddress, Long> received = Map.of();
     private Map<IpAddress, Long> dropped = Map.of();
+    private Map<IpAddress, Long> braked = Map.of();
     private long due = Long.MIN_VALUE;
 
     /** Null at first: a former process may have left some. */
@@ -52,7 +56,7 @@ public final class FloodBrake {
     }
 
     /**
-     * Asks the kernel only while a tunnel brings more than a node may say.
+     * Asks the kernel only while a tunnel brings more than a node may say, or is slowed.
      *
      * @param tunnels by the fabric address of their peer
      * @param millis of a clock that never jumps
@@ -71,6 +75,7 @@ public final class FloodBrake {
                             flooder);
                 }
             }
+            stillFlooding().forEach(flooder -> floodedAt.replace(flooder, millis));
             floodedAt.values().removeIf(then -> millis - then > CALM_MILLIS);
             keep(rules(standing));
         } catch (IOException failed) {
@@ -89,17 +94,32 @@ public final class FloodBrake {
 
     private List<IpAddress> flooders(List<IpAddress> busy) throws IOException {
         var before = dropped;
-        dropped = new HashMap<>();
+        dropped = Map.of();
         if (!busy.isEmpty()) {
-            var set = SenderLimit.EXCEEDED + (busy.getFirst().isV6() ? 6 : 4);
-            DROPPED.matcher(commands.run("", "nft", "list set inet selvedge " + set))
-                    .results()
-                    .forEach(each ->
-                            dropped.put(
-                                    IpAddress.parse(each.group(1)), Long.valueOf(each.group(2))));
+            dropped =
+                    counted(
+                            "set inet selvedge "
+                                    + SenderLimit.EXCEEDED
+                                    + (busy.getFirst().isV6() ? 6 : 4));
             dropped.keySet().retainAll(busy);
         }
         return grown(before, dropped, 0);
+    }
+
+    private List<IpAddress> stillFlooding() throws IOException {
+        var before = braked;
+        braked = rules == null || rules.isEmpty() ? Map.of() : counted("table " + TABLE);
+        return grown(before, braked, STILL_FLOODING_PER_SECOND * LOOK_MILLIS / 1_000);
+    }
+
+    /** Packets by their sender; none of what another has taken away. */
+    private Map<IpAddress, Long> counted(String object) throws IOException {
+        var counts = new HashMap<IpAddress, Long>();
+        DROPPED.matcher(commands.attempt(Map.of(), "", List.of("nft", "list " + object)).stdout())
+                .results()
+                .forEach(each ->
+                        counts.put(IpAddress.parse(each.group(1)), Long.valueOf(each.group(2))));
+        return counts;
     }
 
     private static List<IpAddress> grown(

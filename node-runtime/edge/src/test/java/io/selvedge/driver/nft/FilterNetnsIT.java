@@ -238,7 +238,12 @@ class FilterNetnsIT {
 
         brake.look(busyTunnels(3), FloodBrake.CALM_MILLIS);
         assertThat(node.exec("nft list tables")).contains(FloodBrake.TABLE);
-        brake.look(busyTunnels(4), 2 * FloodBrake.CALM_MILLIS);
+        send("100.71.0.12", "100.71.0.11", 7946, 2 * FloodBrake.PACKETS_PER_SECOND);
+        brake.look(busyTunnels(3), 2 * FloodBrake.CALM_MILLIS);
+        assertThat(node.exec("nft list tables"))
+                .as("it goes on, as far as the brake lets it")
+                .contains(FloodBrake.TABLE);
+        brake.look(busyTunnels(4), 4 * FloodBrake.CALM_MILLIS);
         assertThat(node.exec("nft list tables")).doesNotContain(FloodBrake.TABLE);
     }
 
