@@ -238,6 +238,7 @@ class FilterNetnsIT {
 
         brake.look(busyTunnels(3), FloodBrake.CALM_MILLIS);
         assertThat(node.exec("nft list tables")).contains(FloodBrake.TABLE);
+        node.exec("nft flush set inet selvedge gossip4"); // as after a while at the brake's rate
         send("100.71.0.12", "100.71.0.11", 7946, 2 * FloodBrake.PACKETS_PER_SECOND);
         brake.look(busyTunnels(3), 2 * FloodBrake.CALM_MILLIS);
         assertThat(node.exec("nft list tables"))
