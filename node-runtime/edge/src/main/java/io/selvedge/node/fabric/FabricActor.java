@@ -312,8 +312,8 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
     private Behavior<Command> turn(FabricInput input) throws IOException {
         try {
             perform(node.on(input, clock.instant(), random));
-            node.settle(); // Not at the start: the first turn reads all services, and finds
-            // them at hand.
+            // Not at the start: so the first turn, which reads all services, has them at hand.
+            node.settle();
         } catch (IOException full) {
             board.faults()
                     .say("records", "the disk takes no records: make room; " + full.getMessage());
