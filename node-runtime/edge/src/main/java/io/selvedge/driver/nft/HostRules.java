@@ -105,9 +105,9 @@ public record HostRules(String script) implements Resource {
         }
         return
 """
-set pods_%1$s { type %2$s; flags interval; %3$s }
-set far_%1$s { type %2$s; flags interval; %4$s }
-map hosts_%1$s { type %2$s : %2$s; %5$s }
+set pods_%1$s { %2$s; flags interval; %3$s }
+set far_%1$s { %2$s; flags interval; %4$s }
+map hosts_%1$s { %2$s : %1$s daddr; %5$s }
 chain arriving_%1$s { type nat hook prerouting priority dstnat + 5;
   %1$s saddr @pods_%1$s dnat %1$s to %1$s daddr map @hosts_%1$s; %6$s }
 chain leaving_%1$s { type nat hook postrouting priority srcnat - 5; %7$s }
@@ -115,7 +115,7 @@ chain leaving_%1$s { type nat hook postrouting priority srcnat - 5; %7$s }
 """
                 .formatted(
                         ip,
-                        v6 ? "ipv6_addr" : "ipv4_addr",
+                        NftScript.addressKey(v6),
                         elements(hosts.pods().stream().filter(each -> each.isV6() == v6)),
                         elements(hosts.far().stream().filter(each -> each.isV6() == v6)),
                         elements(

@@ -73,8 +73,8 @@ final class NftScript {
         for (boolean v6 : FAMILIES) {
             var type = v6 ? "ipv6_addr" : "ipv4_addr";
             for (var set : FilterSet.values()) {
-                var types = set.sides == 2 ? type + " . " + type : type;
-                text.append("\tset %s { type %s; flags interval; }\n".formatted(set.in(v6), types));
+                var key = set.sides == 2 ? "type " + type + " . " + type : addressKey(v6);
+                text.append("\tset %s { %s; flags interval; }\n".formatted(set.in(v6), key));
             }
             text.append(
                     "\tset %s { type mark . %s . mark . %s . mark; }\n"
@@ -82,7 +82,7 @@ final class NftScript {
             text.append(
                     "\tset %s { type %s . %s; size %d; flags dynamic; }\n"
                             .formatted(Strangers.set(v6), type, type, Strangers.COUNTED_MAX));
-            senders(v6 ? "6" : "4", type, text);
+            senders(v6 ? "6" : "4", addressKey(v6), text);
         }
         if (skeleton != null) {
             text.append(NftRules.render(skeleton));
@@ -95,19 +95,26 @@ final class NftScript {
         return text.toString();
     }
 
-    private static void senders(String family, String type, StringBuilder text) {
-        var set = "\tset %s%s { type %s; size %d; flags dynamic,timeout; timeout %ds; }\n";
+    /**
+     * As every nft(8) of a host can list it, whichever wrote it: an image has another than its
+     * host.
+     */
+    static String addressKey(boolean v6) {
+        return v6 ? "typeof ip6 saddr" : "typeof ip saddr";
+    }
+
+    private static void senders(String family, String key, StringBuilder text) {
+        var set = "\tset %s%s { %s; size %d; flags dynamic,timeout; timeout %ds; }\n";
         for (var limit : SenderLimit.values()) {
             text.append(
                     set.formatted(
                             limit.set(),
                             family,
-                            type,
+                            key,
                             SenderLimit.SENDERS_MAX,
                             limit.forgottenSeconds()));
         }
-        text.append(
-                set.formatted(SenderLimit.EXCEEDED, family, type, Strangers.COUNTED_MAX, 3_600));
+        text.append(set.formatted(SenderLimit.EXCEEDED, family, key, Strangers.COUNTED_MAX, 3_600));
     }
 
     /**
