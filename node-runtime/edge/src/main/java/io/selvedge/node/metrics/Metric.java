@@ -38,7 +38,7 @@ enum Metric {
     RECORDS(Type.GAUGE, "Records that the node holds"),
     RECORDS_BYTES(Type.GAUGE, "Bytes of the records that the node holds"),
     GOSSIP_IN_SYNC(Type.GAUGE, "1 while its neighbours hold the same records, else 0"),
-    GOSSIP_CLOUD_HEARD(Type.GAUGE, "1 while a cloud node is heard of, else 0"),
+    GOSSIP_CLOUD_HEARD(Type.GAUGE, "1 on a cloud node, and while one is heard of; else 0"),
     GOSSIP_DATAGRAMS_TOTAL(Type.COUNTER, "Datagrams of gossip", "direction"),
     GOSSIP_BYTES_TOTAL(Type.COUNTER, "Bytes of the datagrams of gossip", "direction"),
     REFUSALS_TOTAL(Type.COUNTER, "What arrived by gossip and was not taken in", "reason"),

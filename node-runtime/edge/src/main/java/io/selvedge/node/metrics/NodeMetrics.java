@@ -144,13 +144,19 @@ public record NodeMetrics(
         return packets;
     }
 
+    private boolean isOfCloud() {
+        var decided = board.decided();
+        var own = decided == null ? null : decided.view().grant(decided.plan().self());
+        return own != null && own.payload().hasAuthority();
+    }
+
     private void gossip(Exposition text) {
         var fabric = board.fabric();
         var gossiped = fabric.gossiped();
         text.family(Metric.RECORDS).add(gossiped.records());
         text.family(Metric.RECORDS_BYTES).add(gossiped.recordBytes());
         text.family(Metric.GOSSIP_IN_SYNC).add(fabric.inSync());
-        text.family(Metric.GOSSIP_CLOUD_HEARD).add(fabric.cloudHeard());
+        text.family(Metric.GOSSIP_CLOUD_HEARD).add(fabric.cloudHeard() || isOfCloud());
         text.family(Metric.GOSSIP_DATAGRAMS_TOTAL).add(gossiped.sent(), "sent");
         text.add(gossiped.received(), "received");
         text.family(Metric.GOSSIP_BYTES_TOTAL).add(gossiped.sentBytes(), "sent");
