@@ -33,6 +33,7 @@
     <resources>
       <resource><directory>src/main/resources</directory></resource>
       <resource><directory>src/main/filtered</directory><filtering>true</filtering></resource>
+      <resource><directory>../../deploy/units</directory><targetPath>io/selvedge/host</targetPath></resource>
     </resources>
     <plugins>
       <plugin><artifactId>maven-failsafe-plugin</artifactId></plugin>

@@ -13,11 +13,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge install}: has a machine start its node, and be closed before. */
+/** {@code selvedge node install}: has a machine start its node, and be closed before. */
 @Command(
         name = "install",
         description = {
@@ -25,20 +26,15 @@ import picocli.CommandLine.Spec;
             "before any network or pod is there. Nothing is started: reboot, or see what it prints."
         },
         footer = {
-            "  selvedge install --config /etc/selvedge/node.conf",
-            "  selvedge install --config /etc/selvedge/node.conf --root /mnt/image"
+            "  selvedge node install",
+            "  selvedge node install --config /etc/selvedge/node.conf --root /mnt/image"
         })
-public final class InstallCommand implements Callable<Integer> {
+final class InstallCommand implements Callable<Integer> {
     private static final Path HERE = Path.of("/");
 
     @Spec private CommandSpec spec = CommandSpec.create();
 
-    @Option(
-            names = "--config",
-            required = true,
-            paramLabel = "FILE",
-            description = "The node's settings.")
-    private Path config = Path.of("");
+    @Mixin private InstalledNode node = new InstalledNode();
 
     @Option(
             names = "--root",
@@ -52,10 +48,10 @@ public final class InstallCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        var settings = NodeSettings.load(below(config.toAbsolutePath()));
+        var settings = NodeSettings.load(below(node.config()));
         var enrolment = below(settings.enrolment().toAbsolutePath());
         var program = NodeProgram.own();
-        var command = program.command(Identity.load(enrolment), config.toAbsolutePath());
+        var command = program.command(Identity.load(enrolment), node.config());
         var filter = Installation.bootFilterFile(settings);
         var there = below(filter);
         if (!Files.exists(there)) {

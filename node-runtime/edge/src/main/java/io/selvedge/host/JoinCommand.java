@@ -136,7 +136,7 @@ public final class JoinCommand implements Callable<Integer> {
         } else if (!isFor(node, config)) {
             next.add("%s is there already, and needs: %s".formatted(config, settings));
         }
-        next.add("to have it start at each boot: selvedge install --config " + config);
+        next.add("to have it start at each boot: selvedge node install --config " + config);
         return next;
     }
 

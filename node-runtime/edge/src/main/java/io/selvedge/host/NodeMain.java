@@ -29,8 +29,9 @@ public final class NodeMain extends CommandGroup {
             List.of(
                     "node",
                     "join",
-                    "install",
-                    "uninstall",
+                    "cert",
+                    "swanctl",
+                    "support-bundle",
                     "convergence",
                     "doctor",
                     "explain",
@@ -103,8 +104,9 @@ public final class NodeMain extends CommandGroup {
         return switch (name) {
             case "node" -> new RunNodeCommand();
             case "join" -> new JoinCommand();
-            case "install" -> new InstallCommand();
-            case "uninstall" -> new UninstallCommand();
+            case "cert" -> new CertCommand();
+            case "swanctl" -> new SwanctlCommand();
+            case "support-bundle" -> new SupportBundleCommand();
             case "convergence" -> new ConvergenceCommand(new NodeSocket());
             case "doctor" -> new DoctorCommand(new NodeSocket());
             case "explain" -> new ExplainCommand(new NodeSocket());

@@ -13,30 +13,32 @@ import java.net.URLConnection;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** {@code selvedge node}: runs a node until it is told to end. */
 @Command(
         name = "node",
+        subcommands = {InstallCommand.class, UninstallCommand.class, AdoptCommand.class},
         description = "Run a node of the fabric. Ending it leaves its tunnels as they are.",
         footer = "  selvedge node --config /etc/selvedge/node.conf")
 public final class RunNodeCommand implements Callable<Integer> {
     @Option(
             names = "--config",
-            required = true,
             paramLabel = "FILE",
             description = "Settings (HOCON); every key is documented in reference.conf.")
-    private Path config = Path.of("");
+    private @Nullable Path config;
 
     @Option(
             names = "--print",
             description = {
                 "Start nothing, and print what starts it, an argument a line: the JVM, its options and",
-                "its class path, as the launcher and 'selvedge install' have them."
+                "its class path, as the launcher and 'selvedge node install' have them."
             })
     private boolean print;
 
@@ -44,6 +46,12 @@ public final class RunNodeCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        var config = this.config;
+        if (config == null) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "name the node's settings by --config, or one of install, uninstall, adopt");
+        }
         if (!print) {
             return run(config);
         }

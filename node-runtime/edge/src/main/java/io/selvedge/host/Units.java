@@ -4,11 +4,13 @@ package io.selvedge.host;
 
 import io.selvedge.disk.AtomicFile;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SequencedMap;
 
 /**
@@ -24,11 +26,6 @@ record Units(Path root) {
     private static final String DROP_INS = ".service.d";
     private static final String NODE = "selvedge.service";
     private static final String FILTER = "selvedge-filter.service";
-
-    /** In the node's own table, which it replaces. */
-    private static final String CLOSED =
-            "add table inet selvedge; add chain inet selvedge closed"
-                    + " { type filter hook forward priority -300; policy drop; }";
 
     /** Units that would start another IKE daemon. */
     private static final List<String> OTHERS =
@@ -69,7 +66,10 @@ record Units(Path root) {
     /** Removes them, and folders that are empty then. */
     void remove() throws IOException {
         for (var want : WANTS.entrySet()) {
-            Files.deleteIfExists(folder().resolve(want.getKey()).resolve(want.getValue()));
+            var wishes = folder().resolve(want.getKey());
+            if (Files.deleteIfExists(wishes.resolve(want.getValue())) && isEmpty(wishes)) {
+                Files.delete(wishes);
+            }
         }
         for (var name : units(Path.of("x"), Path.of("x"), List.of("x")).keySet()) {
             var file = folder().resolve(name);
@@ -95,7 +95,7 @@ record Units(Path root) {
     }
 
     private static SequencedMap<String, String> units(
-            Path bootFilter, Path leases, List<String> command) {
+            Path bootFilter, Path leases, List<String> command) throws IOException {
         var units = new LinkedHashMap<String, String>();
         for (var other : OTHERS) {
             units.put(
@@ -107,28 +107,7 @@ record Units(Path root) {
                     """
                             .formatted(FOLDER, NODE));
         }
-        units.put(
-                FILTER,
-                """
-                [Unit]
-                Description=Selvedge: no packet of pods in clear text, from the first second on
-                DefaultDependencies=no
-                After=local-fs.target nftables.service
-                # Not all that brings up a network waits for network-pre.target: dialers of modems.
-                Before=sysinit.target network-pre.target shutdown.target
-                Wants=network-pre.target
-                Conflicts=shutdown.target
-
-                [Service]
-                Type=oneshot
-                RemainAfterExit=yes
-                # A disk that lost the file forwards nothing, until the node is there.
-                ExecStart=/bin/sh -c '/usr/sbin/nft -f %1$s || /usr/sbin/nft "%2$s"'
-
-                [Install]
-                WantedBy=sysinit.target
-                """
-                        .formatted(bootFilter, CLOSED));
+        units.put(FILTER, shipped(FILTER).replace("@FILTER@", bootFilter.toString()));
         units.put(
                 "../../tmpfiles.d/selvedge.conf",
                 """
@@ -136,31 +115,14 @@ record Units(Path root) {
                 r! %s/[0-9a-f]*
                 """
                         .formatted(leases));
-        units.put(
-                NODE,
-                """
-                [Unit]
-                Description=Selvedge: a node of the fabric
-                After=network.target selvedge-filter.service
-                Before=containerd.service docker.service kubelet.service
-                StartLimitIntervalSec=0
-
-                [Service]
-                Type=notify
-                NotifyAccess=all
-                WatchdogSec=90
-                TimeoutStartSec=2min
-                Restart=always
-                RestartSec=1
-                # Tunnels outlive the process that keeps them.
-                KillMode=process
-                Environment=MALLOC_ARENA_MAX=1
-                ExecStart=%s
-
-                [Install]
-                WantedBy=multi-user.target
-                """
-                        .formatted(String.join(" ", command)));
+        units.put(NODE, shipped(NODE).replace("@COMMAND@", String.join(" ", command)));
         return units;
+    }
+
+    /** As it stands in {@code deploy/units}. */
+    private static String shipped(String unit) throws IOException {
+        try (var in = Objects.requireNonNull(Units.class.getResourceAsStream(unit))) {
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+        }
     }
 }

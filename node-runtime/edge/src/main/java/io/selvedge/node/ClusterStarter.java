@@ -201,7 +201,7 @@ final class ClusterStarter implements AutoCloseable {
         if (provider == null) {
             LOG.error(
                     "this is a cloud node, and was started as an edge is, without the authority: do"
-                            + " 'selvedge install' again, then restart it");
+                            + " 'selvedge node install' again, then restart it");
             return;
         }
         var backoff = BACKOFF;

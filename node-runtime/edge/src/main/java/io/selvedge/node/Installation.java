@@ -2,13 +2,15 @@
 // Copyright the Selvedge authors
 package io.selvedge.node;
 
-import io.selvedge.disk.FolderLock;
 import io.selvedge.driver.Commands;
 import io.selvedge.driver.Driver;
 import io.selvedge.driver.cni.CniDriver;
+import io.selvedge.driver.fabedge.FabEdgeHost;
 import io.selvedge.driver.ip.IpDriver;
 import io.selvedge.driver.ip.PathRouteDriver;
 import io.selvedge.driver.ip.ProbeNamespace;
+import io.selvedge.driver.ipsec.Charon;
+import io.selvedge.driver.ipsec.CharonSettings;
 import io.selvedge.driver.nft.BootFilter;
 import io.selvedge.driver.nft.BootFilterDriver;
 import io.selvedge.driver.nft.FloodBrake;
@@ -21,10 +23,14 @@ import io.selvedge.fabric.trust.View;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.plan.Diff;
+import io.selvedge.plan.NodeDefaults;
 import io.selvedge.plan.Planner;
 import io.selvedge.plan.Resource;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -63,52 +69,105 @@ public final class Installation {
                                         + " has no settings of the fabric; enrol the node again"));
     }
 
+    /** What FabEdge may have left here. */
+    public static FabEdgeHost fabEdge(NodeSettings settings) {
+        return new FabEdgeHost(
+                new Commands(List.of()),
+                settings.cniConfDir(),
+                settings.cniIpamDir(),
+                settings.dataDir().resolve("fabedge"));
+    }
+
     /**
-     * Takes all that is the node's from the machine, its tunnels first and its filter last.
-     * Settings of the kernel keep their values, for whoever else forwards.
+     * Takes all that is the node's from the machine, its tunnels first and its filter last. The
+     * node must not run; it needs none of its keys or records.
      *
-     * @throws IOException when the node runs, or something cannot be taken away; repeating it is
-     *     fine
+     * @param toFabEdge whether the bridge stays, and what was put aside comes back
+     * @throws IOException when something cannot be taken away; repeating it is fine
      */
-    public static void remove(NodeSettings settings) throws IOException {
-        try (var _ = FolderLock.take(settings.dataDir())) {
-            var identity = Identity.load(settings.enrolment());
-            var daemons = IkeDaemons.of(settings, identity, _ -> {});
-            var direct = daemons.direct();
-            if (direct != null) {
-                direct.stop();
+    public static void remove(NodeSettings settings, boolean toFabEdge) throws IOException {
+        var host = new Commands(List.of());
+        var data = settings.dataDir();
+        stop(host, CharonSettings.direct(data, settings.charon()));
+        stop(host, CharonSettings.relay(data, settings.charon()));
+        clear(
+                new CniDriver(
+                        settings.cniConfDir(),
+                        settings.cniIpamDir(),
+                        settings.services().cniBinDir()));
+        for (var bridge : bridges(host)) {
+            if (toFabEdge) {
+                host.run("", "ip", "link", "set", "dev", bridge, "alias", "");
+            } else {
+                host.run("", "ip", "link", "del", "dev", bridge);
             }
-            daemons.relay().stop();
-            var host = new Commands(List.of());
-            var probe = new ProbeNamespace(host, settings.probeNamespace());
-            clear(
-                    new CniDriver(
-                            settings.cniConfDir(),
-                            settings.cniIpamDir(),
-                            settings.services().cniBinDir()));
-            clear(new PathRouteDriver(host));
-            clear(new IpDriver(host, new TreeSet<>(), new TreeSet<>(), probe));
-            removeBridge(host, settings.cniBridge());
-            clear(new HostRulesDriver(host, settings.dataDir()));
-            clear(new BootFilterDriver(settings.dataDir()));
-            clear(new NftDriver(host, settings.dataDir()));
-            for (var table :
-                    List.of(
-                            NftServiceTable.TABLE,
-                            PacketTrace.TABLE,
-                            Unanswered.TABLE,
-                            FloodBrake.TABLE)) {
-                host.attempt(Map.of(), "", List.of("nft", "delete table " + table));
+        }
+        clear(new PathRouteDriver(host));
+        var probe = new ProbeNamespace(host, settings.probeNamespace());
+        clear(new IpDriver(host, new TreeSet<>(), new TreeSet<>(), probe));
+        probe.remove();
+        new FormerSysctls(data).restore();
+        clear(new HostRulesDriver(host, data));
+        clear(new BootFilterDriver(data));
+        clear(new NftDriver(host, data));
+        for (var table :
+                List.of(
+                        "inet selvedge",
+                        NftServiceTable.TABLE,
+                        PacketTrace.TABLE,
+                        Unanswered.TABLE,
+                        FloodBrake.TABLE)) {
+            host.attempt(Map.of(), "", List.of("nft", "delete table " + table));
+        }
+        if (toFabEdge) {
+            fabEdge(settings).giveBack();
+        }
+        delete(settings.cniIpamDir().resolve(NodeDefaults.NETWORK));
+        delete(settings.cniIpamDir().resolve(NodeDefaults.NETWORK + ".former"));
+    }
+
+    /** A file, or a folder with all in it; links are not followed. */
+    public static void delete(Path path) throws IOException {
+        if (!Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
+            return;
+        }
+        try (var files = Files.walk(path)) {
+            for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
+                Files.delete(file);
             }
         }
     }
 
-    /** That of another network keeps its pods. */
-    private static void removeBridge(Commands host, String bridge) throws IOException {
-        var link = host.attempt(Map.of(), "", List.of("ip", "link", "show", "dev", bridge));
-        if (link.stdout().contains("alias " + IpDriver.PODS_ALIAS)) {
-            host.run("", "ip", "link", "del", "dev", bridge);
+    /**
+     * One that was killed has left its rule; where its table has routes, that is another's by now.
+     */
+    private static void stop(Commands host, CharonSettings daemon) throws IOException {
+        if (Files.notExists(daemon.configuration())) {
+            return;
         }
+        new Charon(daemon).stop();
+        var table = Integer.toString(daemon.table());
+        for (var family : List.of("-4", "-6")) {
+            if (host.attempt(Map.of(), "", List.of("ip", family, "route", "show", "table", table))
+                    .stdout()
+                    .isBlank()) {
+                var priority = Integer.toString(daemon.tablePriority());
+                host.attempt(
+                        Map.of(),
+                        "",
+                        List.of("ip", family, "rule", "del", "priority", priority, "table", table));
+            }
+        }
+        Files.delete(daemon.configuration());
+    }
+
+    /** Ours, whatever a setting called them; that of another network keeps its pods. */
+    private static List<String> bridges(Commands host) throws IOException {
+        return host.run("", "ip", "-o", "link", "show", "type", "bridge")
+                .lines()
+                .filter(line -> line.strip().endsWith("alias " + IpDriver.PODS_ALIAS))
+                .map(line -> line.split(": ", -1)[1])
+                .toList();
     }
 
     private static <R extends Resource> void clear(Driver<R> driver) throws IOException {

@@ -120,7 +120,9 @@ public final class Node implements AutoCloseable {
         Files.createDirectories(
                 settings.dataDir(),
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+        DataFormat.require(settings.dataDir());
         var lock = FolderLock.take(settings.dataDir());
+        new FormerSysctls(settings.dataDir()).remember();
         var board = new StatusBoard();
         var desk = new ReportDesk();
         board.faults().tell(desk::fault);

@@ -48,7 +48,7 @@ public record ProbeNamespace(Commands commands, String name) {
     }
 
     /** Neither need be there. */
-    void remove() throws IOException {
+    public void remove() throws IOException {
         commands.attempt(Map.of(), "", List.of("ip", "link", "del", "dev", CABLE));
         commands.attempt(Map.of(), "", List.of("ip", "netns", "del", name));
     }

@@ -305,6 +305,7 @@ public final class Charon {
         var exit = process.onExit().completeOnTimeout(process, 5, TimeUnit.SECONDS);
         if (exit.join().isAlive()) {
             process.destroyForcibly();
+            process.onExit().completeOnTimeout(process, 5, TimeUnit.SECONDS).join();
         }
         Files.deleteIfExists(settings.pid());
     }

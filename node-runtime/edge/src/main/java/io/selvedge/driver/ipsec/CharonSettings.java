@@ -87,15 +87,15 @@ public record CharonSettings(
         return dataDir.toAbsolutePath().resolve(daemon);
     }
 
-    Path configuration() {
+    public Path configuration() {
         return directory.resolve("strongswan.conf");
     }
 
-    Path socket() {
+    public Path socket() {
         return directory.resolve("charon.vici");
     }
 
-    Path log() {
+    public Path log() {
         return directory.resolve("charon.log");
     }
 
@@ -112,6 +112,9 @@ public record CharonSettings(
     String userspaceConfiguration() {
         return """
         # Written by Selvedge when it starts the daemon; changes are lost.
+        swanctl {
+            load = random
+        }
         charon {
           load_modular = no
           load = random nonce openssl pem pkcs1 pkcs8 pubkey x509 revocation constraints kdf drbg \

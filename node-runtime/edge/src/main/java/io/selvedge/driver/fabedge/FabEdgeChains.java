@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.fabedge;
+
+import java.util.ArrayList;
+
+/**
+ * FabEdge's part of what iptables-save(8) prints, as scripts for {@code iptables-restore
+ * --noflush}. Where the host drops what is forwarded, the chain that lets pods pass stays.
+ *
+ * @param removal empty where there is nothing
+ */
+record FabEdgeChains(String removal, String restoration) {
+    private static final String OURS = "FABEDGE-";
+
+    static FabEdgeChains in(String saved) {
+        var removal = new StringBuilder();
+        var restoration = new StringBuilder();
+        for (var table : saved.split("(?m)^(?=\\*)", -1)) {
+            boolean needed = table.startsWith("*filter") && table.contains("\n:FORWARD DROP");
+            if (!table.contains("\n:" + OURS) || needed) {
+                continue;
+            }
+            var lines = table.lines().toList();
+            var chains = new ArrayList<String>();
+            removal.append(lines.getFirst()).append('\n');
+            restoration.append(lines.getFirst()).append('\n');
+            for (var line : lines) {
+                if (line.startsWith(":" + OURS)) {
+                    chains.add(line.substring(1, line.indexOf(' ')));
+                    restoration.append(":%s - [0:0]\n".formatted(chains.getLast()));
+                } else if (line.startsWith("-A " + OURS)) {
+                    restoration.append(line).append('\n');
+                } else if (line.contains("-j " + OURS)) {
+                    var jump = line.substring("-A".length()) + "\n";
+                    removal.append("-D").append(jump);
+                    restoration.append(jump.startsWith(" POSTROUTING") ? "-I" : "-A").append(jump);
+                }
+            }
+            chains.forEach(chain -> removal.append("-F ").append(chain).append('\n'));
+            chains.forEach(chain -> removal.append("-X ").append(chain).append('\n'));
+            removal.append("COMMIT\n");
+            restoration.append("COMMIT\n");
+        }
+        return new FabEdgeChains(removal.toString(), restoration.toString());
+    }
+}

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.fabedge;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+/** O7: of a host's iptables, FabEdge's chains go and come back, and no others. */
+class FabEdgeChainsTest {
+    private static final String SAVED =
+            """
+            *filter
+            :FORWARD ACCEPT [0:0]
+            :DOCKER - [0:0]
+            :FABEDGE-FORWARD - [0:0]
+            -A FORWARD -j DOCKER
+            -A FORWARD -j FABEDGE-FORWARD
+            -A FABEDGE-FORWARD -s 10.244.3.0/24 -j ACCEPT
+            COMMIT
+            *raw
+            :OUTPUT ACCEPT [0:0]
+            COMMIT
+            """;
+
+    @Test
+    void othersAreNotTouched() {
+        var chains = FabEdgeChains.in(SAVED);
+        assertThat(chains.removal())
+                .isEqualTo(
+                        "*filter\n-D FORWARD -j FABEDGE-FORWARD\n-F FABEDGE-FORWARD\n-X FABEDGE-FORWARD\nCOMMIT\n");
+        assertThat(chains.restoration())
+                .contains("-A FORWARD -j FABEDGE-FORWARD", "-j ACCEPT")
+                .doesNotContain("DOCKER", "raw");
+    }
+
+    @Test
+    void whatLetsPodsPassAHostThatDropsStays() {
+        assertThat(FabEdgeChains.in(SAVED.replace(":FORWARD ACCEPT", ":FORWARD DROP")).removal())
+                .isEmpty();
+    }
+}
