@@ -25,6 +25,7 @@
     <module>actors</module>
     <module>dns</module>
     <module>node-runtime</module>
+    <module>deploy</module>
     <module>multi-jvm-tests</module>
   </modules>
 
@@ -63,6 +64,8 @@
     <!-- 8 has Jackson 3, beside the 2 that Akka has. -->
     <kubernetes-client.version>7.9.0</kubernetes-client.version>
     <netty.version>4.2.21.Final</netty.version>
+    <jib.version>0.28.1</jib.version>
+    <commons-compress.version>1.28.0</commons-compress.version>
     <picocli.version>4.7.7</picocli.version>
     <slf4j.version>2.0.17</slf4j.version>
     <logback.version>1.5.32</logback.version>

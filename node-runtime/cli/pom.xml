@@ -46,6 +46,16 @@
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
+            <!-- For the SBOMs of images. -->
+            <id>list</id>
+            <phase>package</phase>
+            <goals><goal>list</goal></goals>
+            <configuration>
+              <includeScope>runtime</includeScope>
+              <outputFile>${project.build.directory}/libraries.txt</outputFile>
+            </configuration>
+          </execution>
+          <execution>
             <id>stage</id>
             <phase>package</phase>
             <goals><goal>copy-dependencies</goal></goals>

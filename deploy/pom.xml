@@ -1,0 +1,96 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<!--
+  SPDX-License-Identifier: Apache-2.0
+  Copyright the Selvedge authors
+-->
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.selvedge</groupId>
+    <artifactId>selvedge</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+  </parent>
+  <artifactId>deploy</artifactId>
+  <description>What makes images and a Debian package of a build; none of it ships</description>
+
+  <dependencies>
+    <dependency>
+      <groupId>com.google.cloud.tools</groupId>
+      <artifactId>jib-core</artifactId>
+      <version>${jib.version}</version>
+    </dependency>
+    <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
+    <dependency>
+      <groupId>org.apache.commons</groupId>
+      <artifactId>commons-compress</artifactId>
+      <version>${commons-compress.version}</version>
+    </dependency>
+  </dependencies>
+
+  <build>
+    <finalName>deploy</finalName>
+    <plugins>
+      <plugin>
+        <!-- jib's own dependencies do not agree with each other. -->
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <configuration><rulesToSkip>dependencyConvergence</rulesToSkip></configuration>
+      </plugin>
+      <plugin>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <phase>package</phase>
+            <goals><goal>copy-dependencies</goal></goals>
+            <configuration>
+              <includeScope>runtime</includeScope>
+              <outputDirectory>${project.build.directory}/lib</outputDirectory>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
+
+  <profiles>
+    <profile>
+      <!-- ./selvedge package lays the files out, and calls this. -->
+      <id>deb</id>
+      <properties><package>${project.basedir}/../target/package</package></properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.vafer</groupId>
+            <artifactId>jdeb</artifactId>
+            <version>1.15</version>
+            <executions>
+              <execution>
+                <phase>package</phase>
+                <goals><goal>jdeb</goal></goals>
+                <configuration>
+                  <deb>${package}/selvedge_[[version]]_${architecture}.deb</deb>
+                  <controlDir>${project.basedir}/package/control</controlDir>
+                  <attach>false</attach>
+                  <dataSet>
+                    <data>
+                      <type>directory</type>
+                      <src>${package}/root</src>
+                      <excludes>usr/bin/*, **/java/bin/*, **/jspawnhelper, **/dist/archive</excludes>
+                    </data>
+                    <data>
+                      <type>directory</type>
+                      <src>${package}/root</src>
+                      <includes>usr/bin/*, **/java/bin/*, **/jspawnhelper, **/dist/archive</includes>
+                      <mapper><type>perm</type><filemode>755</filemode></mapper>
+                    </data>
+                  </dataSet>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
+</project>

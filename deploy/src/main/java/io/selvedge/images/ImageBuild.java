@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.images;
+
+import com.google.cloud.tools.jib.api.Containerizer;
+import com.google.cloud.tools.jib.api.TarImage;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * Writes an archive of each image, an SBOM for each of its architectures, and prints their sizes.
+ * Arguments: the folder that has {@code layers/ARCHITECTURE/LAYER}, the version, and the list of
+ * the build's libraries.
+ */
+public final class ImageBuild {
+    private ImageBuild() {}
+
+    public static void main(String[] arguments) throws Exception {
+        var out = Path.of(arguments[0]);
+        var version = arguments[1];
+        var sbom = new Sbom(Path.of(arguments[2]));
+        var work = out.resolve("layers");
+        List<Path> architectures;
+        try (var folders = Files.list(work)) {
+            architectures = folders.sorted().toList();
+        }
+        System.out.printf("%-21s%-34s%s%n", "IMAGE", "COMPRESSED", "DIGEST");
+        for (var image : ShippedImage.values()) {
+            var archive = new OciArchive();
+            var sizes = new StringBuilder();
+            for (var folder : architectures) {
+                var architecture = folder.toFile().getName();
+                var single = work.resolve("single.tar");
+                image.of(folder, version)
+                        .containerize(
+                                Containerizer.to(TarImage.at(single).named(image.title()))
+                                        .setOfflineMode(true)
+                                        .setBaseImageLayersCache(work.resolve("cache"))
+                                        .setApplicationLayersCache(work.resolve("cache")));
+                sizes.append(
+                        String.format(
+                                Locale.ROOT,
+                                "%s %.1f MB  ",
+                                architecture,
+                                archive.add(single, architecture) / 1e6));
+                sbom.write(
+                        out.resolve("%s.%s.cdx.json".formatted(image.title(), architecture)),
+                        image.title(),
+                        version,
+                        image.layers(folder));
+            }
+            var digest = archive.write(out.resolve(image.title() + ".tar"), image.title(), version);
+            System.out.printf("%-21s%-34s%s%n", image.title(), sizes, digest);
+        }
+    }
+}

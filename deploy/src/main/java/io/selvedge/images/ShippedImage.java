@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.images;
+
+import com.google.cloud.tools.jib.api.Jib;
+import com.google.cloud.tools.jib.api.JibContainerBuilder;
+import com.google.cloud.tools.jib.api.buildplan.AbsoluteUnixPath;
+import com.google.cloud.tools.jib.api.buildplan.FileEntriesLayer;
+import com.google.cloud.tools.jib.api.buildplan.FilePermissions;
+import com.google.cloud.tools.jib.api.buildplan.ImageFormat;
+import com.google.cloud.tools.jib.api.buildplan.Platform;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** An image of Selvedge: from scratch, in layers of which the steadiest come first. */
+enum ShippedImage {
+    EDGE("/usr/lib/selvedge/bin/entrypoint", "tools java edge-libraries edge edge-archive"),
+    CLOUD(
+            "/usr/lib/selvedge/bin/entrypoint",
+            "tools java edge-libraries cloud-libraries edge cloud cloud-archive"),
+    STRONGSWAN("/provide", "strongswan");
+
+    /** Who needs more says so in its pod. */
+    private static final String NOBODY = "65532:65532";
+
+    private static final Map<String, String> ENVIRONMENT =
+            new TreeMap<>(
+                    Map.of(
+                            "PATH", "/usr/bin:/bin",
+                            "XTABLES_LOCKFILE", "/proc/1/root/run/xtables.lock"));
+
+    private final String entrypoint;
+    private final String layers;
+
+    ShippedImage(String entrypoint, String layers) {
+        this.entrypoint = entrypoint;
+        this.layers = layers;
+    }
+
+    String title() {
+        return "selvedge-" + name().toLowerCase(Locale.ROOT);
+    }
+
+    /** Those that are there in the folder of an architecture: class archives need not be. */
+    List<Path> layers(Path architecture) {
+        return Stream.of(layers.split(" "))
+                .map(architecture::resolve)
+                .filter(layer -> Files.exists(layer) || !layer.toString().endsWith("-archive"))
+                .toList();
+    }
+
+    JibContainerBuilder of(Path architecture, String version) throws IOException {
+        var image =
+                Jib.fromScratch()
+                        .setFormat(ImageFormat.OCI)
+                        .setPlatforms(
+                                Set.of(new Platform(architecture.toFile().getName(), "linux")))
+                        .setUser(NOBODY)
+                        .setEntrypoint(entrypoint)
+                        .setEnvironment(ENVIRONMENT)
+                        .addLabel("org.opencontainers.image.title", title())
+                        .addLabel("org.opencontainers.image.version", version);
+        for (var layer : layers(architecture)) {
+            image.addFileEntriesLayer(layer(layer));
+        }
+        return image;
+    }
+
+    private static FileEntriesLayer layer(Path folder) throws IOException {
+        var layer = FileEntriesLayer.builder().setName(folder.toFile().getName());
+        try (var files = Files.walk(folder)) {
+            files.filter(Files::isRegularFile)
+                    .forEach(file ->
+                            layer.addEntry(
+                                    file,
+                                    AbsoluteUnixPath.get("/" + folder.relativize(file)),
+                                    FilePermissions.fromOctalString(
+                                            Files.isExecutable(file) ? "755" : "644")));
+        }
+        return layer.build();
+    }
+}
