@@ -40,7 +40,7 @@
     <resources>
       <resource><directory>src/main/resources</directory></resource>
       <resource>
-        <directory>../../deploy/operator</directory>
+        <directory>../../deploy/chart/operator</directory>
         <includes><include>cloud.yaml</include></includes>
         <targetPath>io/selvedge/kube/model</targetPath>
       </resource>

@@ -18,5 +18,10 @@ import picocli.CommandLine.Command;
             "  selvedge enrol authority --fabric beijing --root /media/usb/root --to authority",
             "  selvedge enrol node --authority authority --manifests intent --to enrolled"
         },
-        subcommands = {EnrolRootCommand.class, EnrolAuthorityCommand.class, EnrolNodeCommand.class})
+        subcommands = {
+            EnrolRootCommand.class,
+            EnrolAuthorityCommand.class,
+            EnrolNodeCommand.class,
+            EnrolFirstCommand.class
+        })
 final class EnrolCommand extends CommandGroup {}

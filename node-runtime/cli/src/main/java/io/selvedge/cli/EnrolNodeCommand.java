@@ -152,7 +152,7 @@ final class EnrolNodeCommand implements Callable<Integer> {
                           - the one cloud node that publishes has also
                               selvedge.node.intent { folder = "%s", registrations = "%s", state = "%s" }
                               selvedge.node.authority.journal = "%s"
-                          - start each, now and at every boot: selvedge install --config /etc/selvedge/node.conf
+                          - start each, now and at every boot: selvedge node install --config /etc/selvedge/node.conf
                         """,
                         first.name(),
                         manifests.toAbsolutePath(),

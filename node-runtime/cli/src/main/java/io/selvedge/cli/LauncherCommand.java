@@ -7,6 +7,7 @@ import io.selvedge.command.ExitCode;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
@@ -35,6 +36,40 @@ abstract sealed class LauncherCommand implements Runnable {
         @SuppressWarnings("UnusedVariable") // help and completion look at it
         private List<String> arguments = List.of();
     }
+
+    /** {@code selvedge images}. */
+    @Command(
+            name = "images",
+            description = {
+                "Build the images as OCI archives in target/images, each with its SBOM. It needs no daemon and no",
+                "registry, and takes Debian's packages from this machine's mirror, once."
+            },
+            footer = {"  selvedge images", "  selvedge images --arch amd64"})
+    @SuppressWarnings("UnusedVariable") // help and completion look at them
+    static final class BuildImages extends LauncherCommand {
+        @Option(
+                names = "--arch",
+                paramLabel = "ARCHITECTURE",
+                description = "amd64 or arm64; both without it.")
+        private List<String> architectures = List.of();
+
+        @Option(names = "--update", description = "Ask Debian for newer packages.")
+        private boolean update;
+
+        @Option(
+                names = "--no-archive",
+                description =
+                        "Without class archives: nodes start slower, and two builds have one digest.")
+        private boolean plain;
+    }
+
+    /** {@code selvedge package}. */
+    @Command(
+            name = "package",
+            description =
+                    "Build the Debian package, for this machine's architecture, in target/package.",
+            footer = "  selvedge package")
+    static final class BuildPackage extends LauncherCommand {}
 
     /** {@code selvedge fuzz}. */
     @Command(

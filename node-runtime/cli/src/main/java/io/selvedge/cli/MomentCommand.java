@@ -75,6 +75,10 @@ abstract class MomentCommand implements Callable<Integer> {
     /** What people are shown, in lines that end. */
     abstract String text(Shown answer);
 
+    String page(Shown answer) {
+        return "as of %s%n%n%s".formatted(answer.time("at"), text(answer));
+    }
+
     private boolean isEarly(Shown answer) {
         return at == null && answer.objects(things).isEmpty() && answer.texts("problems").isEmpty();
     }
@@ -99,10 +103,7 @@ abstract class MomentCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         var answer = answer();
-        output.print(
-                spec.commandLine().getOut(),
-                () -> "as of %s%n%n%s".formatted(answer.time("at"), text(answer)),
-                answer::fields);
+        output.print(spec.commandLine().getOut(), () -> page(answer), answer::fields);
         return ExitCode.DONE.code();
     }
 }

@@ -26,6 +26,7 @@ public final class Selvedge {
                     "apply",
                     "authority",
                     "bench",
+                    "cluster-info",
                     "completion",
                     "convergence",
                     "delete",
@@ -37,10 +38,14 @@ public final class Selvedge {
                     "fuzz",
                     "get",
                     "history",
+                    "images",
                     "invite",
                     "lab",
+                    "manual",
+                    "migrate",
                     "mutations",
                     "nodes",
+                    "package",
                     "ping",
                     "plan",
                     "revoke",
@@ -77,6 +82,11 @@ public final class Selvedge {
             case "apply" -> new RolloutCommand.Apply();
             case "authority" -> new AuthorityCommand();
             case "bench" -> new BenchCommand();
+            case "cluster-info" -> new ClusterInfoCommand();
+            case "images" -> new LauncherCommand.BuildImages();
+            case "manual" -> new ManualCommand();
+            case "migrate" -> new MigrateCommand();
+            case "package" -> new LauncherCommand.BuildPackage();
             case "completion" -> new CompletionCommand();
             case "convergence" -> new ConvergenceCommand(new AuthorityClient());
             case "delete" -> new RolloutCommand.Delete();

@@ -6,15 +6,28 @@ import io.selvedge.command.Shown;
 import io.selvedge.command.Table;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 /** {@code selvedge topology}: who is or was linked with whom. */
 @Command(
         name = "topology",
         description = "Sites, and the links between nodes, now or then.",
-        footer = {"  selvedge topology", "  selvedge topology --at 2h -o json"})
+        footer = {
+            "  selvedge topology",
+            "  selvedge topology --at 2h -o json",
+            "  selvedge topology --svg"
+        })
 final class TopologyCommand extends MomentCommand {
+    @Option(names = "--svg", description = "As a picture.")
+    private boolean picture;
+
     TopologyCommand() {
         super("/v1/topology", "sites");
+    }
+
+    @Override
+    String page(Shown topology) {
+        return picture ? TopologyPicture.of(topology) : super.page(topology);
     }
 
     @Override

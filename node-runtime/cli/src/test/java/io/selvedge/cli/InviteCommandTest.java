@@ -98,7 +98,7 @@ class InviteCommandTest {
                 .containsPattern("edge1 +invited");
 
         assertThat(run(ExitCode.DONE, "join " + token + " --folder %s/edge1"))
-                .contains("this machine is edge1 of beijing", "selvedge install");
+                .contains("this machine is edge1 of beijing", "selvedge node install");
 
         assertThat(invite.get()).isZero();
         var key = Identity.load(temp.resolve("edge1")).signer().key().hex().substring(0, 8);

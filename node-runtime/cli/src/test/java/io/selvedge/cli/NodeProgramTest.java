@@ -124,7 +124,7 @@ class NodeProgramTest {
         var machine = folder.resolve(Path.of("/").relativize(demo.folder()));
         Files.createDirectories(machine.getParent());
         Files.createSymbolicLink(machine, demo.folder());
-        return run("install", "--config", config.toString(), "--root", folder.toString());
+        return run("node", "install", "--config", config.toString(), "--root", folder.toString());
     }
 
     private String printed(Path config) {

@@ -177,7 +177,7 @@ class RunbooksTest {
         return switch (command.getFirst()) {
             case "selvedge" ->
                     // What 'install' and 'uninstall' do to a machine they would do to this one.
-                    here.getFirst().endsWith("install") ? "" : selvedge(here);
+                    here.getFirst().equals("node") ? "" : selvedge(here);
             case "tar" -> {
                 here.addFirst("tar");
                 new Commands(List.of()).run("", here.toArray(String[]::new));

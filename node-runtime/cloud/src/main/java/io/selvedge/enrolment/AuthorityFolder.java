@@ -152,7 +152,7 @@ public record AuthorityFolder(Path folder) {
     }
 
     /** The name of the fabric that it publishes for. */
-    String fabric() throws IOException {
+    public String fabric() throws IOException {
         return trust().header().subject().cluster();
     }
 

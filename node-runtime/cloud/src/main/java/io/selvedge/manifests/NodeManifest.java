@@ -42,6 +42,9 @@ public final class NodeManifest {
      */
     public static final String CLOUD_AGENT = ROLE + "cloud-agent";
 
+    /** Of an edge that is still FabEdge's: it gets no pod of ours. */
+    public static final String MIGRATION = "selvedge.io/migration";
+
     static final String VXLAN = "projectcalico.org/IPv4VXLANTunnelAddr";
     static final String VXLAN_V6 = "projectcalico.org/IPv6VXLANTunnelAddr";
     private static final String IPIP = "projectcalico.org/IPv4IPIPTunnelAddr";

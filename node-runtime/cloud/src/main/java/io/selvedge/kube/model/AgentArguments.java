@@ -6,6 +6,7 @@ import io.selvedge.kube.model.ClusterFacts.NodeFacts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
 
 /** FabEdge's {@code argument.fabedge.io/*} of a Node, as settings of its agent. */
 final class AgentArguments {
@@ -25,6 +26,8 @@ final class AgentArguments {
                     new Setting("selvedge.node.lan.announce", "true|false"),
                     "enable-dns",
                     new Setting("selvedge.node.dns.enabled", "true|false"),
+                    "enable-proxy",
+                    new Setting("selvedge.node.services.enabled", "true|false"),
                     "dns-cluster-domain",
                     new Setting(
                             "selvedge.node.dns.domain",
@@ -41,20 +44,20 @@ final class AgentArguments {
 
     /** As the image's entrypoint reads them: {@code node:setting=value}. */
     static List<String> of(NodeFacts node) {
-        var arguments = new ArrayList<String>();
-        node.arguments()
-                .forEach((name, value) -> {
-                    var setting = KNOWN.get(name);
-                    if (setting != null && value.matches(setting.values())) {
-                        arguments.add(
-                                node.name()
-                                        + ":"
-                                        + setting.name()
-                                        + "="
-                                        + (name.equals("log-level") ? level(value) : value));
-                    }
-                });
-        return arguments;
+        return settings(node.arguments()).stream().map(each -> node.name() + ":" + each).toList();
+    }
+
+    /** Those that have an effect, as {@code setting=value}. */
+    static List<String> settings(SortedMap<String, String> arguments) {
+        var settings = new ArrayList<String>();
+        arguments.forEach((name, value) -> {
+            var setting = KNOWN.get(name);
+            if (setting != null && value.matches(setting.values())) {
+                settings.add(
+                        setting.name() + "=" + (name.equals("log-level") ? level(value) : value));
+            }
+        });
+        return settings;
     }
 
     private static String level(String verbosity) {
@@ -62,22 +65,21 @@ final class AgentArguments {
     }
 
     /** A sentence on each that has no effect. */
-    static List<String> ignored(NodeFacts node) {
+    static List<String> ignored(String whose, SortedMap<String, String> arguments) {
         var said = new ArrayList<String>();
-        node.arguments()
-                .forEach((name, value) -> {
-                    var setting = KNOWN.get(name);
-                    if (setting == null || !value.matches(setting.values())) {
-                        said.add(
-                                "argument.fabedge.io/%s of %s has no effect: %s"
-                                        .formatted(
-                                                name,
-                                                node.name(),
-                                                setting == null
-                                                        ? "Selvedge has no such setting"
-                                                        : "it has to match " + setting.values()));
-                    }
-                });
+        arguments.forEach((name, value) -> {
+            var setting = KNOWN.get(name);
+            if (setting == null || !value.matches(setting.values())) {
+                said.add(
+                        "argument.fabedge.io/%s of %s has no effect: %s"
+                                .formatted(
+                                        name,
+                                        whose,
+                                        setting == null
+                                                ? "Selvedge has no such setting"
+                                                : "it has to match " + setting.values()));
+            }
+        });
         return said;
     }
 }

@@ -5,6 +5,7 @@ package io.selvedge.kube.model;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 
 /**
  * A pod of Selvedge, as far as it matters.
@@ -13,6 +14,7 @@ import java.util.List;
  * @param hash of the template that it was made of
  * @param arguments those of its own node
  * @param loose whether no DaemonSet sees to it
+ * @param complaint why its containers do not run, as far as its kubelet says; else empty
  */
 public record AgentPod(
         String name,
@@ -22,7 +24,9 @@ public record AgentPod(
         String hash,
         List<String> arguments,
         boolean loose,
-        Phase phase) {
+        Phase phase,
+        String complaint) {
+    private static final int COMPLAINT_MAX = 200;
 
     /** How far it has come. */
     public enum Phase {
@@ -58,7 +62,38 @@ public record AgentPod(
                 !metadata.at("/ownerReferences/0/kind")
                         .asText()
                         .equals(ManagedKind.DAEMON_SET.title()),
-                phase(pod));
+                phase(pod),
+                complaint(pod));
+    }
+
+    private static String complaint(JsonNode pod) {
+        for (var kind : List.of("initContainerStatuses", "containerStatuses")) {
+            var status = pod.path("status").path(kind).path(0);
+            var ended =
+                    status.at(
+                            status.at("/state/terminated").isMissingNode()
+                                    ? "/lastState/terminated"
+                                    : "/state/terminated");
+            var reason = status.at("/state/waiting/reason").asText();
+            var said = "";
+            if (ended.path("exitCode").asInt() != 0) {
+                said =
+                        "it ended with %d: %s"
+                                .formatted(
+                                        ended.path("exitCode").asInt(),
+                                        ended.path("message")
+                                                .asText()
+                                                .strip()
+                                                .lines()
+                                                .reduce("", (_, last) -> last));
+            } else if (!Set.of("", "PodInitializing", "ContainerCreating").contains(reason)) {
+                said = reason + ": " + status.at("/state/waiting/message").asText();
+            }
+            if (!said.isEmpty()) {
+                return said.substring(0, Math.min(said.length(), COMPLAINT_MAX));
+            }
+        }
+        return "";
     }
 
     private static Phase phase(JsonNode pod) {

@@ -124,9 +124,29 @@ public final class AgentRoll {
         return new Move(
                 turn,
                 deletions,
-                "the pod of %s is replaced, and no other until that node carries again; to go on without it, delete this ConfigMap"
-                        .formatted(turn.node()),
+                "the pod of %s is replaced, and no other until that node carries again; %s; to go on without it, delete this ConfigMap"
+                        .formatted(turn.node(), why(turn)),
                 true);
+    }
+
+    private String why(Turn turn) {
+        var pod =
+                pods.stream()
+                        .filter(each -> each.node().equals(turn.node()))
+                        .findFirst()
+                        .orElse(null);
+        if (pod == null || pod.uid().equals(turn.pod())) {
+            return "its successor is yet to come";
+        }
+        if (pod.phase() != Phase.RUNNING) {
+            return pod.complaint().isEmpty()
+                    ? "it starts"
+                    : "it does not run (%s)".formatted(pod.complaint());
+        }
+        return word.apply(turn.node()) == Word.NONE
+                ? "it runs, and does not answer: see 'kubectl -n selvedge logs %s'"
+                        .formatted(pod.name())
+                : "it runs, and does not carry yet: see 'kubectl selvedge doctor'";
     }
 
     /** Whether it serves nobody: also one that the roll has stopped at, once another is wanted. */
@@ -154,7 +174,8 @@ public final class AgentRoll {
     }
 
     private boolean isStale(AgentPod pod) {
-        return !hasItsTemplate(pod) || !pod.arguments().equals(AgentArguments.of(nodeOf(pod)));
+        return !hasItsTemplate(pod)
+                || (!pod.isOfCloud() && !pod.arguments().equals(AgentArguments.of(nodeOf(pod))));
     }
 
     private boolean hasItsTemplate(AgentPod pod) {

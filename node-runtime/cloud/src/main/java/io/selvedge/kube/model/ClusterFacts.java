@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.model;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork.Cni;
@@ -10,6 +11,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,12 +29,41 @@ public record ClusterFacts(
         SortedMap<String, List<Cidr>> clusters,
         SortedMap<String, NodeFacts> nodes) {
 
-    /** What a Fabric says of pods; {@code bare} ones for edges, or a DaemonSet. */
-    public record Workloads(String image, boolean bare) {}
+    /**
+     * What a Fabric says of pods.
+     *
+     * @param said its {@code spec.workloads}, as its CRD describes that
+     * @param generation of the Fabric
+     */
+    public record Workloads(JsonNode said, long generation) {
+        String image() {
+            return said.path("image").asText();
+        }
+
+        String strongswanImage() {
+            return said.path("strongswanImage")
+                    .asText(image().replace("selvedge-edge", "selvedge-strongswan"));
+        }
+
+        /** Whether edges have bare pods, and no DaemonSet. */
+        boolean bare() {
+            return said.path("edges").asText().equals("Pods");
+        }
+
+        /** Those of all edges. */
+        SortedMap<String, String> arguments() {
+            var arguments = new TreeMap<String, String>();
+            said.path("arguments")
+                    .properties()
+                    .forEach(each -> arguments.put(each.getKey(), each.getValue().asText()));
+            return arguments;
+        }
+    }
 
     /**
      * A Node.
      *
+     * @param edge false too for one that is still FabEdge's
      * @param heard whether Kubernetes hears its kubelet
      * @param arguments of FabEdge's annotations, without their prefix
      * @param pooled the pod CIDRs that it was given of a pool, while its Node does not name them

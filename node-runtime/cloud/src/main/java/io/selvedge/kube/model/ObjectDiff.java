@@ -20,12 +20,19 @@ final class ObjectDiff {
     private static final String HASH = "selvedge.io/hash";
     private static final int HASH_LENGTH = 12;
 
+    /** The server spells these in its own way, 1Gi for 1024Mi: the hash tells of their changes. */
+    static final String RESOURCES = "resources";
+
     private ObjectDiff() {}
 
     static List<ApiWrite> between(
             ManagedKind kind, LiveObjects live, Collection<ObjectNode> wanted) {
         var writes = new ArrayList<ApiWrite>();
         var others = new TreeMap<>(live.of(kind));
+        if (kind == ManagedKind.DAEMON_SET) {
+            others.remove(
+                    PodTemplates.CLOUD); // It is Helm's, whatever a former release wrote on it.
+        }
         for (var each : wanted) {
             var object = hashed(each);
             var there = others.remove(object.at("/metadata/name").asText());
@@ -74,6 +81,7 @@ final class ObjectDiff {
     private static boolean holds(JsonNode there, JsonNode wanted) {
         if (wanted.isObject()) {
             return wanted.properties().stream()
+                    .filter(field -> !field.getKey().equals(RESOURCES))
                     .allMatch(field -> holds(there.path(field.getKey()), field.getValue()));
         }
         if (wanted.isArray()) {

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.actors.intent.IntentAssembly;
 import io.selvedge.kube.model.ClusterFacts.NodeFacts;
+import io.selvedge.kube.model.ClusterFacts.Workloads;
 import io.selvedge.manifests.NodeManifest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -15,7 +16,7 @@ import java.util.Locale;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
-/** Pods and DaemonSets, all made of {@code deploy/operator/cloud.yaml}. */
+/** Pods and DaemonSets, all made of {@code deploy/chart/operator/cloud.yaml}. */
 final class PodTemplates {
 
     static final String CLOUD = "cloud";
@@ -38,14 +39,9 @@ final class PodTemplates {
 
     private PodTemplates() {}
 
-    /** The template of connectors. */
-    static ObjectNode ofCloud(String image) {
-        return ObjectDiff.hashed(template(CLOUD, image));
-    }
-
     /** That of edges or cloud agents, which join by the token that their kubelet gives them. */
-    static ObjectNode withToken(String component, String image, String audience) {
-        var pod = agent(component, image);
+    static ObjectNode withToken(String component, Workloads workloads, String audience) {
+        var pod = agent(component, workloads);
         var roles =
                 pod.withObject(AFFINITY)
                         .putArray("nodeSelectorTerms")
@@ -53,6 +49,7 @@ final class PodTemplates {
                         .putArray("matchExpressions");
         if (component.equals(EDGE)) {
             roles.addObject().put("key", NodeManifest.EDGE).put("operator", "Exists");
+            roles.addObject().put("key", NodeManifest.MIGRATION).put("operator", "DoesNotExist");
         } else {
             roles.addObject().put("key", NodeManifest.CLOUD_AGENT).put("operator", "Exists");
             List.of(NodeManifest.EDGE, IntentAssembly.CONNECTOR_LABEL, NodeManifest.AUTHORITY)
@@ -78,8 +75,8 @@ final class PodTemplates {
     /**
      * That of one edge. Unless it has yet to join, it names nothing that an API would have to give.
      */
-    static ObjectNode ofBareEdge(NodeFacts node, String image, boolean invited) {
-        var pod = agent(EDGE, image);
+    static ObjectNode ofBareEdge(NodeFacts node, Workloads workloads, boolean invited) {
+        var pod = agent(EDGE, workloads);
         pod.withObject("/metadata/labels").put(PLACEMENT, "Pods");
         pod.withObject("/spec").put("nodeName", node.name()).remove("affinity");
         if (invited) {
@@ -97,7 +94,7 @@ final class PodTemplates {
         pod.withObject("/metadata")
                 .put("name", name("agent", node, pod.toString()))
                 .put("namespace", ManagedKind.NAMESPACE);
-        return ownedBy(pod, "v1", "Node", node.name(), node.uid());
+        return pod;
     }
 
     /** The arguments are no part of the template's hash: those of one node roll that node alone. */
@@ -152,18 +149,33 @@ final class PodTemplates {
                 .put("optional", true);
     }
 
-    private static ObjectNode agent(String component, String image) {
-        var pod = template(component, image);
+    static ObjectNode agent(String component, Workloads workloads) {
+        var pod = SHIPPED.withObject("/spec/template").deepCopy();
+        pod.withObject("/metadata/labels").put(COMPONENT, component);
         pod.withObject("/spec")
                 .put("serviceAccountName", "agent")
                 .put("automountServiceAccountToken", false);
-        return pod;
-    }
-
-    private static ObjectNode template(String component, String image) {
-        var pod = SHIPPED.withObject("/spec/template").deepCopy();
-        pod.withObject("/metadata/labels").put(COMPONENT, component);
-        pod.withObject(CONTAINER).put("image", image);
+        pod.withObject("/spec/initContainers/0").put("image", workloads.strongswanImage());
+        var container = pod.withObject(CONTAINER).put("image", workloads.image());
+        for (var secret : workloads.said().path("imagePullSecrets")) {
+            pod.withArray("/spec/imagePullSecrets").addObject().set("name", secret);
+        }
+        var resources =
+                workloads
+                        .said()
+                        .path("resources")
+                        .path(component.equals(EDGE) ? "edge" : "cloudAgent");
+        if (!resources.isEmpty()) {
+            container.set(ObjectDiff.RESOURCES, resources);
+        }
+        var settings = AgentArguments.settings(workloads.arguments());
+        if (component.equals(EDGE) && !settings.isEmpty()) {
+            container
+                    .withArray("env")
+                    .addObject()
+                    .put("name", "SELVEDGE_SETTINGS")
+                    .put("value", String.join(" ", settings));
+        }
         return pod;
     }
 

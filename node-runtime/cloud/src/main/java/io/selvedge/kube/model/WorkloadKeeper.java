@@ -36,6 +36,9 @@ final class WorkloadKeeper {
     private final Welcome welcome;
     private final LiveObjects live;
 
+    /** Helm's DaemonSet, of which the operator replaces pods and writes no field. */
+    private final JsonNode cloud;
+
     /** By component, of the DaemonSets that are wanted. */
     private final SortedMap<String, ObjectNode> templates = new TreeMap<>();
 
@@ -48,10 +51,7 @@ final class WorkloadKeeper {
         this.workloads = workloads;
         this.welcome = welcome;
         this.live = live;
-        var cloud = live.get(ManagedKind.DAEMON_SET, PodTemplates.CLOUD);
-        if (!cloud.isMissingNode() && !ObjectDiff.isGoing(cloud)) {
-            templates.put(PodTemplates.CLOUD, PodTemplates.ofCloud(workloads.image()));
-        }
+        this.cloud = live.get(ManagedKind.DAEMON_SET, PodTemplates.CLOUD);
         if (facts.cni() != Cni.SELVEDGE) {
             want(PodTemplates.CLOUD_AGENT);
         }
@@ -61,9 +61,7 @@ final class WorkloadKeeper {
     }
 
     private void want(String component) {
-        templates.put(
-                component,
-                PodTemplates.withToken(component, workloads.image(), welcome.audience()));
+        templates.put(component, PodTemplates.withToken(component, workloads, welcome.audience()));
     }
 
     OperatorRound round(Function<String, AgentRoll.Word> word) {
@@ -74,6 +72,7 @@ final class WorkloadKeeper {
         // A pod that is deleted before would come again as it was.
         boolean settled =
                 sets.isEmpty()
+                        && isOfOneRelease()
                         && live.of(ManagedKind.DAEMON_SET).values().stream()
                                 .allMatch(WorkloadKeeper::isHeeded);
         var hashes = new HashMap<AgentPod, String>();
@@ -88,7 +87,9 @@ final class WorkloadKeeper {
                         : new AgentRoll.Move(
                                 turn,
                                 List.of(),
-                                "Kubernetes has yet to take note of the DaemonSets",
+                                isOfOneRelease()
+                                        ? "Kubernetes has yet to take note of the DaemonSets"
+                                        : "the Fabric names another image than the chart: change images by 'helm upgrade'",
                                 true);
         writes.addAll(ObjectDiff.between(ManagedKind.CONFIG_MAP, live, configMaps(move)));
         writes.addAll(sets);
@@ -100,15 +101,18 @@ final class WorkloadKeeper {
         return new OperatorRound(writes, move.waits());
     }
 
+    /** Helm changes its DaemonSet before the Fabric, and connectors are to come last. */
+    private boolean isOfOneRelease() {
+        var agents = cloud.at("/metadata/annotations").path("selvedge.io/agents");
+        return agents.isMissingNode() || agents.asText().equals(workloads.image());
+    }
+
     private static boolean isHeeded(JsonNode set) {
         return !ObjectDiff.isGoing(set)
                 && set.at("/status/observedGeneration").asLong()
                         >= set.at("/metadata/generation").asLong();
     }
 
-    /**
-     * That of the cloud has no owner: with it would go the operator, which alone brings all back.
-     */
     private List<ObjectNode> daemonSets() {
         var sets = new ArrayList<ObjectNode>();
         templates.forEach((component, template) -> {
@@ -116,8 +120,7 @@ final class WorkloadKeeper {
                     facts.nodes().values().stream()
                             .filter(node -> node.edge() == component.equals(PodTemplates.EDGE))
                             .toList();
-            var set = PodTemplates.daemonSet(component, template, nodes);
-            sets.add(component.equals(PodTemplates.CLOUD) ? set : facts.owned(set));
+            sets.add(facts.owned(PodTemplates.daemonSet(component, template, nodes)));
         });
         return sets;
     }
@@ -150,14 +153,18 @@ final class WorkloadKeeper {
             maps.add(facts.owned(ManagedKind.CONFIG_MAP.named(PodTemplates.ENTRANCE)));
             maps.getLast().putObject("data").put(PodTemplates.ENTRANCE, welcome.entrance());
         }
+        notes.addAll(AgentArguments.ignored("all edges", workloads.arguments()));
         facts.nodes().values().stream()
-                .flatMap(node -> AgentArguments.ignored(node).stream())
+                .flatMap(node -> AgentArguments.ignored(node.name(), node.arguments()).stream())
                 .limit(NOTES_MAX)
                 .forEach(notes::add);
         maps.add(facts.owned(ManagedKind.CONFIG_MAP.named(STATE)));
         maps.getLast()
                 .putObject("data")
                 .put("state", move.says())
+                .put(
+                        "observed",
+                        workloads.generation() + "/" + cloud.at("/metadata/generation").asLong())
                 .put("node", move.turn().node())
                 .put("pod", move.turn().pod())
                 .put("notes", String.join("\n", notes));
@@ -170,8 +177,9 @@ final class WorkloadKeeper {
         return facts.bareEdges().stream()
                 .filter(node -> !taken.contains(node.name()))
                 .limit(NEW_PODS_MAX)
-                .<ApiWrite>map(
-                        node -> new ApiWrite.CreatePod(PodTemplates.pod(node, templateOf(node))))
+                .<ApiWrite>map(node ->
+                        new ApiWrite.CreatePod(
+                                facts.owned(PodTemplates.pod(node, templateOf(node)))))
                 .toList();
     }
 
@@ -182,7 +190,10 @@ final class WorkloadKeeper {
                 && !isLeftOver(pod)
                 && (pod.component().equals(PodTemplates.EDGE)
                         ? node.edge()
-                        : !node.edge() && templates.containsKey(pod.component()));
+                        : !node.edge()
+                                && (pod.isOfCloud()
+                                        ? !cloud.isMissingNode() && !ObjectDiff.isGoing(cloud)
+                                        : templates.containsKey(pod.component())));
     }
 
     /** What a DaemonSet would delete, if it had one. */
@@ -196,6 +207,9 @@ final class WorkloadKeeper {
     }
 
     private String hashFor(AgentPod pod) {
+        if (pod.isOfCloud()) {
+            return ObjectDiff.hashOf(cloud.at("/spec/template"));
+        }
         var template = templates.get(pod.component());
         return ObjectDiff.hashOf(
                 template != null
@@ -205,6 +219,6 @@ final class WorkloadKeeper {
 
     private ObjectNode templateOf(NodeFacts edge) {
         return PodTemplates.ofBareEdge(
-                edge, workloads.image(), welcome.invitations().containsKey(edge.name()));
+                edge, workloads, welcome.invitations().containsKey(edge.name()));
     }
 }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.operator;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.selvedge.actors.intent.Declaration;
 import io.selvedge.actors.intent.Declared;
@@ -33,11 +34,16 @@ public final class ClusterObjects implements ObjectListener {
     private static final String ARGUMENT = "argument.fabedge.io/";
     private static final int ARGUMENTS_MAX = 40;
     private static final int VALUE_MAX = 64;
+    private static final ObjectMapper JSON = new ObjectMapper();
 
     private record SeenFabric(String uid, ClusterFacts.@Nullable Workloads workloads) {}
 
     private record SeenNode(
-            String uid, boolean heard, boolean hasSubnets, SortedMap<String, String> arguments) {}
+            String uid,
+            boolean heard,
+            boolean pending,
+            boolean hasSubnets,
+            SortedMap<String, String> arguments) {}
 
     private final Map<String, SeenFabric> fabrics = new ConcurrentHashMap<>();
     private final Map<String, SeenNode> nodes = new ConcurrentHashMap<>();
@@ -106,7 +112,7 @@ public final class ClusterObjects implements ObjectListener {
             var wanted = intent.nodes().get(name);
             var grant = grants.get(name);
             if (wanted != null) {
-                boolean edge = wanted.roles().contains(Role.EDGE);
+                boolean edge = wanted.roles().contains(Role.EDGE) && !seen.pending();
                 var pooled =
                         grant != null && edge && wanted.podCidrs().isEmpty() && !seen.hasSubnets()
                                 ? ofPools(grant, intent)
@@ -141,8 +147,10 @@ public final class ClusterObjects implements ObjectListener {
 
     private static ClusterFacts.@Nullable Workloads workloads(GenericKubernetesResource fabric) {
         return fabric.get("spec", "workloads") instanceof Map<?, ?> said
-                        && said.get("image") instanceof String image
-                ? new ClusterFacts.Workloads(image, "Pods".equals(said.get("edges")))
+                        && said.get("image") instanceof String
+                ? new ClusterFacts.Workloads(
+                        JSON.valueToTree(said),
+                        Objects.requireNonNullElse(fabric.getMetadata().getGeneration(), 0L))
                 : null;
     }
 
@@ -168,6 +176,8 @@ public final class ClusterObjects implements ObjectListener {
         return new SeenNode(
                 node.getMetadata().getUid(),
                 heard,
+                Objects.requireNonNullElse(node.getMetadata().getLabels(), Map.<String, String>of())
+                        .containsKey(NodeManifest.MIGRATION),
                 annotations.containsKey(NodeManifest.SUBNETS),
                 arguments);
     }

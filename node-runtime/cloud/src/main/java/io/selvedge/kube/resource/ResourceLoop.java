@@ -147,6 +147,6 @@ public final class ResourceLoop implements Runnable {
     }
 
     private static String why(Exception failed) {
-        return ApiAccess.why(failed, "apply the rights in deploy/operator");
+        return ApiAccess.why(failed, "apply the rights in deploy/chart/operator");
     }
 }

@@ -185,7 +185,8 @@ final class ApiSession implements AutoCloseable {
         } catch (KubernetesClientException failed) {
             if (isNotFound(failed) && !kind.mayBeMissing()) {
                 throw new KubernetesClientException(
-                        "it has no %s; kubectl apply -f deploy/crds".formatted(kind.fullName()),
+                        "it has no %s; kubectl apply -f deploy/chart/crds"
+                                .formatted(kind.fullName()),
                         failed);
             }
             throw failed;

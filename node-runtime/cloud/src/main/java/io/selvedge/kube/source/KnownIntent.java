@@ -147,7 +147,7 @@ final class KnownIntent {
                         .error(
                                 "the right to list and watch %s is missing, so these stay as they were"
                                         .formatted(kind.fullName()),
-                                "'kubectl apply -f deploy/rbac' gives it"));
+                                "'kubectl apply -f deploy/chart/rbac' gives it"));
     }
 
     /** One error for all, as they have one cause and one way out. */

@@ -239,7 +239,8 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
             trouble =
                     "what objects say in the API server of %s may be old: %s"
                             .formatted(
-                                    access, ApiAccess.why(refused, "kubectl apply -f deploy/rbac"));
+                                    access,
+                                    ApiAccess.why(refused, "kubectl apply -f deploy/chart/rbac"));
         }
         retry = retry.doubled();
         calm = calm.reset();

@@ -300,7 +300,7 @@ class KnownIntentTest {
         assertThat(errors())
                 .containsExactly(
                         "services: the right to list and watch services is missing, so these stay"
-                                + " as they were; 'kubectl apply -f deploy/rbac' gives it");
+                                + " as they were; 'kubectl apply -f deploy/chart/rbac' gives it");
 
         known.take(IntentKind.SERVICE, list(12, services(1, 1)), now);
         assertThat(whole().declarations()).hasSize(2 + 1);

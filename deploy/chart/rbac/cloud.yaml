@@ -3,11 +3,6 @@
 
 # What the cloud node that reads the intent may do in Kubernetes: nothing that it does not do.
 apiVersion: v1
-kind: Namespace
-metadata:
-  name: selvedge
----
-apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: cloud

@@ -134,6 +134,26 @@ spec:
                 description: Has the operator run Selvedge as a pod on each node. Without it, pods stay as they are.
                 properties:
                   image: { type: string, maxLength: 512, pattern: '^\S+$' }
+                  strongswanImage:
+                    type: string
+                    maxLength: 512
+                    pattern: '^\S+$'
+                    description: Without it, the image of that name beside selvedge-edge.
+                  imagePullSecrets: { type: array, maxItems: 8, items: { type: string, maxLength: 253 } }
+                  arguments:
+                    type: object
+                    maxProperties: 40
+                    additionalProperties: { type: string, maxLength: 64 }
+                    description: Of all edges, as the annotations argument.fabedge.io/NAME are of one.
+                  resources:
+                    type: object
+                    properties:
+                      edge: &resources
+                        type: object
+                        properties:
+                          requests: &quantities { type: object, additionalProperties: { x-kubernetes-int-or-string: true } }
+                          limits: *quantities
+                      cloudAgent: *resources
                   edges:
                     type: string
                     enum: [DaemonSet, Pods]

@@ -2,7 +2,7 @@
 # Copyright the Selvedge authors
 
 # Connectors, and other nodes that hold the authority, as pods: each runs what /etc/selvedge/node.conf of its
-# host says. Once this is applied, the operator keeps it. It is also what it makes all other pods of.
+# host says. The chart fills it in, and the operator makes all other pods of it.
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
@@ -30,14 +30,27 @@ spec:
             nodeSelectorTerms:
             - matchExpressions: [{ key: node-role.kubernetes.io/connector, operator: Exists }]
             - matchExpressions: [{ key: node-role.kubernetes.io/selvedge-authority, operator: Exists }]
+      initContainers:
+      - name: strongswan
+        image: selvedge-strongswan
+        imagePullPolicy: IfNotPresent
+        securityContext: # root, to whom the host's folder of plugins belongs
+          { runAsUser: 0, runAsGroup: 0, readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
+        terminationMessagePolicy: FallbackToLogsOnError
+        volumeMounts:
+        - { name: strongswan, mountPath: /strongswan }
+        - { name: plugins, mountPath: /opt/cni/bin }
       containers:
       - name: node
-        image: localhost/selvedge:1 # yours
+        image: selvedge-cloud
         imagePullPolicy: IfNotPresent # whatever its tag, a node that is cut off starts
-        securityContext: { privileged: true }
+        securityContext: # for the mount of namespaces; its entrypoint keeps five capabilities
+          { privileged: true, runAsUser: 0, runAsGroup: 0, readOnlyRootFilesystem: true }
+        resources: { requests: { cpu: 50m, memory: 128Mi } }
         terminationMessagePolicy: FallbackToLogsOnError
         env:
         - { name: SELVEDGE_NODE, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }
+        - { name: SELVEDGE_COMPONENT, valueFrom: { fieldRef: { fieldPath: "metadata.labels['app.kubernetes.io/component']" } } }
         ports: # by which scheduler and kubelet refuse a second one on a node
         - { name: ike, containerPort: 4500, hostPort: 4500, protocol: UDP }
         readinessProbe:
@@ -52,7 +65,11 @@ spec:
         - { name: leases, mountPath: /var/lib/cni/networks }
         - { name: namespaces, mountPath: /run/netns, mountPropagation: Bidirectional }
         - { name: cgroups, mountPath: /host/cgroup }
+        - { name: strongswan, mountPath: /usr/lib/ipsec }
+        - { name: tmp, mountPath: /tmp }
       volumes:
+      - { name: strongswan, emptyDir: {} }
+      - { name: tmp, emptyDir: {} }
       - { name: settings, hostPath: { path: /etc/selvedge, type: DirectoryOrCreate } }
       - { name: state, hostPath: { path: /var/lib/selvedge, type: DirectoryOrCreate } }
       - { name: boot, hostPath: { path: /run/selvedge, type: DirectoryOrCreate } }

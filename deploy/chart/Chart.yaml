@@ -1,0 +1,8 @@
+apiVersion: v2
+name: selvedge
+description: Secure container networking for Kubernetes at the edge
+type: application
+version: 0.1.0
+appVersion: 0.1.0-SNAPSHOT
+kubeVersion: ">= 1.31.0-0" # whose CEL knows prefixes
+annotations: { licenses: Apache-2.0 }

@@ -1,0 +1,31 @@
+{{/* Of a list: the root, the image's name, and the values that may name another. */}}
+{{- define "selvedge.image" -}}
+{{- $root := index . 0 }}{{ $own := index . 2 }}
+{{- printf "%s:%s" ($own.repository | default (printf "%s/%s" $root.Values.image.registry (index . 1))) (toString ($own.tag | default $root.Values.image.tag | default $root.Chart.AppVersion)) }}
+{{- end }}
+
+{{- define "selvedge.edgeImage" }}{{ include "selvedge.image" (list . "selvedge-edge" .Values.agent.image) }}{{ end }}
+{{- define "selvedge.strongswanImage" }}{{ include "selvedge.image" (list . "selvedge-strongswan" .Values.strongswan.image) }}{{ end }}
+
+{{/* The DaemonSet that all pods are made of, as YAML. */}}
+{{- define "selvedge.daemonSet" -}}
+{{- $set := .Files.Get "operator/cloud.yaml" | fromYaml }}
+{{- $pod := $set.spec.template.spec }}
+{{- range .Values.image.pullSecrets }}
+{{- $_ := set $pod "imagePullSecrets" (append ($pod.imagePullSecrets | default list) (dict "name" .)) }}
+{{- end }}
+{{- toYaml $set }}
+{{- end }}
+
+{{/* FabEdge's values that are set and have no effect here, a line each. */}}
+{{- define "selvedge.ignored" -}}
+{{- range $part, $names := dict
+  "cluster" "region zone connectorNodeAddresses connectorAsMediator publicAddresses operatorAPIServer serviceHubAPIServer initToken"
+  "operator" "replicas service logLevel endpointIDFormat certOrgName tokenValidPeriod resources image"
+  "connector" "strategy" "cloudAgent" "image" }}
+{{- range splitList " " $names }}{{ if get (get $.Values $part) . }}
+  {{ $part }}.{{ . }}{{ end }}{{ end }}
+{{- end }}
+{{- range list "keepalived" "cert" "fabDNS" "serviceHub" }}{{ if get $.Values . }}
+  {{ . }}{{ end }}{{ end }}
+{{- end }}

@@ -1,0 +1,7 @@
+{{- if .Values.admission }}
+{{ .Files.Get "admission/nodes.yaml" }}
+{{- range (.Files.Get "admission/ranges.yaml" | fromYaml).items }}
+---
+{{ toYaml . }}
+{{- end }}
+{{- end }}

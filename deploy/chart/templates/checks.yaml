@@ -1,0 +1,35 @@
+{{- /* What the schema cannot say in a sentence. */}}
+{{- $cluster := .Values.cluster }}
+{{- $wrong := list }}
+{{- if ne .Release.Namespace "selvedge" }}
+{{- $wrong = append $wrong "Selvedge lives in the namespace selvedge: add --namespace selvedge --create-namespace" }}
+{{- end }}
+{{- range $name, $how := dict
+  "name" "the fabric's name, as 'selvedge enrol authority --fabric' had it"
+  "connectorNode" "the name of the Node on which edges' tunnels are to end"
+  "connectorPublicAddresses" "by which edges reach that Node, as [203.0.113.9]"
+  "clusterCIDR" "where pods are, as [10.244.0.0/16]"
+  "serviceClusterIPRange" "where Services are, as [10.96.0.0/12]" }}
+{{- if not (get $cluster $name) }}{{ $wrong = append $wrong (printf "cluster.%s is missing: %s" $name $how) }}{{ end }}
+{{- end }}
+{{- if and (eq $cluster.cniType "calico") (not $cluster.edgePodCIDR) (not $cluster.edgePodCIDR6) }}
+{{- $wrong = append $wrong "cluster.edgePodCIDR is missing: beside Calico, edges need a prefix that no IPPool has" }}
+{{- end }}
+{{- if ne ($cluster.role | default "host") "host" }}
+{{- $wrong = append $wrong "cluster.role is member, and there are no tunnels between clusters yet: leave it out, for a fabric of this cluster alone" }}
+{{- end }}
+{{- if ne (int ($cluster.connectorPublicPort | default 500)) 500 }}
+{{- $wrong = append $wrong "cluster.connectorPublicPort can be 500 alone: have the NAT bring UDP 500 and 4500 to the connector" }}
+{{- end }}
+{{- range $name, $label := dict "edgeLabels" "node-role.kubernetes.io/edge" "connectorLabels" "node-role.kubernetes.io/connector" }}
+{{- range get $cluster $name | default list }}{{ if ne (trimSuffix "=" .) $label }}
+{{- $wrong = append $wrong (printf "cluster.%s has %s, and Selvedge goes by %s alone: give those nodes that label, and leave this out" $name . $label) }}
+{{- end }}{{ end }}
+{{- end }}
+{{- if gt (int (.Values.connector.replicas | default 1)) 1 }}
+{{- $wrong = append $wrong "connector.replicas can be 1 alone, for a second connector would not take over yet: leave it out" }}
+{{- end }}
+{{- if and .Values.cloudAgent.resources.limits (regexMatch "^[0-9]{1,2}Mi$|^1[0-9]{2}Mi$" (toString .Values.cloudAgent.resources.limits.memory)) }}
+{{- $wrong = append $wrong "cloudAgent.resources.limits.memory is too little for a JVM that holds all records: give it 384Mi, or no limit" }}
+{{- end }}
+{{- with $wrong }}{{ fail (printf "\n  - %s" (join "\n  - " .)) }}{{ end }}

@@ -1,0 +1,34 @@
+{{- $set := include "selvedge.daemonSet" . | fromYaml }}
+{{- $pod := $set.spec.template.spec }}
+{{- $node := first $pod.containers }}
+{{- $_ := set (first $pod.initContainers) "image" (include "selvedge.strongswanImage" .) }}
+{{- $_ = set $node "image" (include "selvedge.image" (list . "selvedge-cloud" .Values.connector.image)) }}
+{{- $_ = set $node "resources" .Values.connector.resources }}
+
+{{- /* By its name: beside FabEdge, whose connector has the same label, two would want the same ports. */}}
+{{- $roles := $pod.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution }}
+{{- $named := dict "matchFields" (list (dict "key" "metadata.name" "operator" "In" "values" (list .Values.cluster.connectorNode))) }}
+{{- $_ = set $roles "nodeSelectorTerms" (prepend (rest $roles.nodeSelectorTerms) $named) }}
+
+{{- $env := append $node.env (dict "name" "SELVEDGE_SETTINGS" "value" (printf
+  "selvedge.log=%s selvedge.node.reconcile.interval=%s selvedge.node.authority.certificate-lifetime=%dd"
+  (ternary "DEBUG" "INFO" (ge (int .Values.connector.logLevel) 4)) .Values.connector.syncPeriod (int .Values.operator.certValidityPeriod))) }}
+{{- with .Values.cluster.apiServer }}
+{{- $env = append $env (dict "name" "KUBERNETES_SERVICE_HOST" "value" (regexReplaceAll ":[0-9]+$" . "" | trimAll "[]")) }}
+{{- $env = append $env (dict "name" "KUBERNETES_SERVICE_PORT" "value" (regexFind "[0-9]+$" .)) }}
+{{- end }}
+{{- $_ = set $node "env" $env }}
+
+{{- /* The operator replaces a pod of another hash, once the Fabric names the agents of this release. */}}
+{{- $_ = set $set.spec.template.metadata "annotations" (dict "selvedge.io/hash" (toJson $pod | sha256sum | trunc 12)) }}
+{{- $_ = set $set.metadata "annotations" (dict "selvedge.io/agents" (include "selvedge.edgeImage" .)) }}
+{{ toYaml $set }}
+---
+# No drain or descheduler takes the one connector away.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: { name: cloud, namespace: selvedge }
+spec:
+  minAvailable: 1
+  selector:
+    matchLabels: { app.kubernetes.io/name: selvedge, app.kubernetes.io/component: cloud }

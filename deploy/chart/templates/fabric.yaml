@@ -1,0 +1,36 @@
+{{- $cluster := .Values.cluster }}
+{{- $cidrs := $cluster.clusterCIDR }}
+{{- $pools := list }}
+{{- range $family := list "" "6" }}{{ with get $cluster (print "edgePodCIDR" $family) }}
+{{- $pools = append $pools (dict "cidr" . "maskSize" (get $cluster (print "edgeCIDRMaskSize" $family))) }}
+{{- $cidrs = append $cidrs . | uniq }}
+{{- end }}{{ end }}
+apiVersion: selvedge.io/v1alpha1
+kind: Fabric
+metadata:
+  name: {{ quote $cluster.name }}
+spec:
+  clusterCIDRs: {{ toJson $cidrs }}
+  serviceCIDRs: {{ toJson $cluster.serviceClusterIPRange }}
+  connectors:
+  - node: {{ quote $cluster.connectorNode }}
+    publicAddresses: {{ toJson $cluster.connectorPublicAddresses }}
+  {{- range $field, $value := dict "cloudCNI" $cluster.cniType "podPools" $pools "fabricCIDR" $cluster.fabricCIDR "nodeCIDRs" $cluster.nodeCIDRs }}
+  {{- with $value }}
+  {{ $field }}: {{ toJson . }}
+  {{- end }}
+  {{- end }}
+  workloads:
+    image: {{ include "selvedge.edgeImage" . | quote }}
+    strongswanImage: {{ include "selvedge.strongswanImage" . | quote }}
+    edges: {{ .Values.agent.placement }}
+    resources: {{ dict "edge" .Values.agent.resources "cloudAgent" .Values.cloudAgent.resources | toJson }}
+    {{- with .Values.image.pullSecrets }}
+    imagePullSecrets: {{ toJson . }}
+    {{- end }}
+    {{- with .Values.agent.args }}
+    arguments:
+      {{- range $name, $value := . }}
+      {{ $name | lower | replace "_" "-" }}: {{ toString $value | quote }}
+      {{- end }}
+    {{- end }}

@@ -1,0 +1,6 @@
+{{- $files := list "rbac/cloud.yaml" "rbac/discovery.yaml" "rbac/enrolment.yaml" "operator/rbac.yaml" }}
+{{- if and (eq .Values.cluster.cniType "calico") .Values.operator.autoKeepIPPools }}{{ $files = append $files "operator/calico.yaml" }}{{ end }}
+{{- range $files }}
+---
+{{ $.Files.Get . }}
+{{- end }}

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli;
+
+import io.selvedge.command.ExitCode;
+import io.selvedge.command.OutputOption;
+import io.selvedge.command.Shown;
+import io.selvedge.command.Table;
+import io.selvedge.model.Intent;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+
+/** {@code selvedge cluster-info}: a fabric at a glance (O2). */
+@Command(
+        name = "cluster-info",
+        description =
+                "Tell this cluster's name, network plugin, prefixes and connectors, as they count now.",
+        footer = {"On the cloud node that reads the manifests:", "  selvedge cluster-info"})
+final class ClusterInfoCommand implements Callable<Integer> {
+    @Mixin private CloudNodeOptions node = new CloudNodeOptions();
+    @Mixin private OutputOption output = new OutputOption();
+    @Spec private CommandSpec spec = CommandSpec.create();
+
+    @Override
+    public Integer call() throws IOException {
+        var intent = node.enrolment().standing();
+        var fabric = intent.fabric();
+        var fields = new LinkedHashMap<String, Object>();
+        fields.put("name", fabric.cluster());
+        fields.put(
+                "cloudCNI",
+                fabric.cloud() == null
+                        ? "selvedge"
+                        : fabric.cloud().cni().name().toLowerCase(Locale.ROOT));
+        fields.put("clusterCIDRs", texts(fabric.clusterCidrs().stream()));
+        fields.put("serviceCIDRs", texts(fabric.serviceCidrs().stream()));
+        fields.put("podPools", texts(fabric.podPools().stream().map(Intent.PodPool::cidr)));
+        fields.put("connectors", texts(fabric.connectors().keySet().stream()));
+        fields.put(
+                "publicAddresses",
+                texts(fabric.connectors().values().stream().flatMap(List::stream)));
+        fields.put(
+                "regions", texts(intent.nodes().values().stream().map(Intent.NodeIntent::region)));
+        fields.put("zones", texts(intent.nodes().values().stream().map(Intent.NodeIntent::zone)));
+        fields.put("nodes", intent.nodes().size());
+        fields.put("communities", intent.communities().size());
+        var table = new Table("OF THE CLUSTER", "");
+        var shown = new Shown(fields);
+        fields.forEach((name, value) ->
+                table.row(name, value instanceof List ? shown.list(name) : shown.text(name)));
+        output.print(spec.commandLine().getOut(), table::toString, () -> fields);
+        return ExitCode.DONE.code();
+    }
+
+    private static List<String> texts(Stream<?> values) {
+        return values.map(Object::toString).filter(each -> !each.isEmpty()).distinct().toList();
+    }
+}

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** O2: every command has a man page. */
+class ManualCommandTest {
+    @Test
+    void eachHasItsOptionsAndExamples(@TempDir Path folder) throws IOException {
+        assertThat(
+                        Selvedge.commandLine()
+                                .setOut(new PrintWriter(new StringWriter()))
+                                .execute("manual", "--to", folder.toString()))
+                .isZero();
+        assertThat(folder.resolve("selvedge.1"))
+                .content()
+                .contains("selvedge\\-migrate(1)", ".SH EXIT STATUS");
+        assertThat(folder.resolve("selvedge-node-uninstall.1"))
+                .content()
+                .contains(
+                        "\\-\\-purge",
+                        "default: /etc/selvedge/node.conf",
+                        "systemctl stop selvedge");
+        try (var pages = Files.list(folder)) {
+            assertThat(pages)
+                    .hasSizeGreaterThan(60)
+                    .allSatisfy(page ->
+                            assertThat(Files.readAllLines(page))
+                                    .allMatch(line ->
+                                            line.matches("\\.(TH|SH|TP|nf|fi).*|[\\\\s].*")));
+        }
+    }
+}

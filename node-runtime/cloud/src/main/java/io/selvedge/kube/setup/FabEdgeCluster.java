@@ -1,0 +1,252 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kube.setup;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.selvedge.actors.intent.Declaration;
+import io.selvedge.actors.intent.Declared;
+import io.selvedge.actors.intent.Declared.Rejection;
+import io.selvedge.actors.intent.IntentAssembly;
+import io.selvedge.actors.intent.IntentReading;
+import io.selvedge.actors.intent.LastGood;
+import io.selvedge.kube.model.AgentPod;
+import io.selvedge.kube.model.GiveBackPod;
+import io.selvedge.kube.source.IntentKind;
+import io.selvedge.manifests.HostResolver;
+import io.selvedge.manifests.ManifestReader;
+import io.selvedge.manifests.NodeManifest;
+import io.selvedge.model.Intent;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A cluster in which FabEdge runs (O7). One label says whose an edge is: with it FabEdge's operator
+ * serves it, without it ours. Whatever interrupts a step, the same again goes on.
+ *
+ * @param namespace FabEdge's
+ */
+public record FabEdgeCluster(ClusterClient cluster, String namespace) {
+    private static final String NODES = "/api/v1/nodes/";
+    private static final String PODS = "/api/v1/namespaces/selvedge/pods";
+
+    /** Changes nothing. Goes by the cluster's Fabric, and by FabEdge's flags while it has none. */
+    public MigrationReport inspect() throws IOException {
+        var operator = operator();
+        var tunnels = tunnels();
+        var notes = new ArrayList<>(operator.notes());
+        var intent = intent(operator, notes);
+        var edges =
+                intent.nodes().values().stream()
+                        .filter(node -> MigrationReport.isEdge(intent, node.name()))
+                        .map(node ->
+                                MigrationReport.compare(intent, node, tunnels.get(node.name())))
+                        .toList();
+        tunnels.forEach((name, told) -> {
+            if (name.equals(FabEdgeTunnels.CONNECTOR)) {
+                told.peers().stream()
+                        .filter(peer -> !peer.startsWith(intent.fabric().cluster() + "."))
+                        .forEach(peer ->
+                                notes.add(
+                                        "the connector loses %s: there are no tunnels to other clusters yet"
+                                                .formatted(peer)));
+            } else if (!MigrationReport.isEdge(intent, name)) {
+                notes.add(
+                        "FabEdge serves %s, which is no edge to Selvedge: label it %s="
+                                .formatted(name, NodeManifest.EDGE));
+            }
+        });
+        return new MigrationReport(edges, notes, operator.values());
+    }
+
+    /** Labels its edges, and then has its operator serve no others; gives these. */
+    public SortedSet<String> prepare() throws IOException {
+        var operator = operator();
+        var edges = new TreeSet<>(tunnels().keySet());
+        edges.remove(FabEdgeTunnels.CONNECTOR);
+        if (!operator.isPrepared()) {
+            for (var edge : edges) {
+                label(edge, true);
+            }
+            cluster.send("PUT", deployment(), operator.prepared());
+        }
+        return edges;
+    }
+
+    /** FabEdge's operator ends its agent then, and ours starts one, which adopts the host. */
+    public void take(String node) throws IOException {
+        requirePrepared();
+        fabric();
+        var edge =
+                inspect().edges().stream()
+                        .filter(each -> each.name().equals(node))
+                        .findFirst()
+                        .orElseThrow(() ->
+                                new IOException(
+                                        "no edge is called %s: 'selvedge migrate inspect' lists them"
+                                                .formatted(node)));
+        for (var difference : edge.differences()) {
+            if (difference.startsWith("its pods")) {
+                throw new IOException("%s stays FabEdge's: %s".formatted(node, difference));
+            }
+        }
+        cluster.send("DELETE", PODS + "/give-back-" + node, null);
+        label(node, false);
+    }
+
+    /** Our operator ends its agent then, and a pod gives the host back. */
+    public void giveBack(String node) throws IOException {
+        requirePrepared();
+        var pod = GiveBackPod.on(node, fabric().at("/spec/workloads"));
+        label(node, true);
+        if (cluster.send("GET", PODS + "/" + ClusterClient.name(pod), null).isMissingNode()) {
+            cluster.send("POST", PODS, pod);
+        }
+    }
+
+    /** What a node that is taken waits for; null once its agent runs. */
+    public @Nullable String awaitedByTaken(String node) throws IOException {
+        var pods =
+                cluster.list(
+                        PODS
+                                + "?labelSelector=selvedge.io/placement&fieldSelector=spec.nodeName%3D"
+                                + node);
+        if (pods.isEmpty()) {
+            return "a pod of Selvedge";
+        }
+        var pod = AgentPod.of(pods.getFirst());
+        boolean ready = pods.getFirst().at("/status/containerStatuses/0/ready").asBoolean();
+        return ready
+                ? null
+                : pod.phase() == AgentPod.Phase.RUNNING
+                        ? "%s to carry".formatted(pod.name())
+                        : waiting(pod);
+    }
+
+    /** The same of one that is given back; its pod is deleted when it is through. */
+    public @Nullable String awaitedByGiven(String node) throws IOException {
+        var path = PODS + "/give-back-" + node;
+        var pod = cluster.send("GET", path, null);
+        if (pod.isMissingNode() || pod.at("/status/phase").asText().equals("Succeeded")) {
+            cluster.send("DELETE", path, null);
+            return null;
+        }
+        return waiting(AgentPod.of(pod));
+    }
+
+    private static String waiting(AgentPod pod) {
+        return pod.name() + (pod.complaint().isEmpty() ? "" : " (%s)".formatted(pod.complaint()));
+    }
+
+    private Intent intent(FabEdgeOperator operator, List<String> notes) throws IOException {
+        var objects = new ArrayList<ObjectNode>();
+        for (var kind : IntentKind.withoutServices()) {
+            objects.addAll(cluster.list(kind, ""));
+        }
+        if (objects.stream().noneMatch(object -> object.path("kind").asText().equals("Fabric"))) {
+            var connector =
+                    objects.stream()
+                            .filter(object ->
+                                    object.at("/metadata/labels")
+                                            .has(IntentAssembly.CONNECTOR_LABEL))
+                            .findFirst()
+                            .orElseThrow(() ->
+                                    new IOException(
+                                            "no Node has the label "
+                                                    + IntentAssembly.CONNECTOR_LABEL
+                                                    + ": label a connector"));
+            objects.add(operator.fabric(ClusterClient.name(connector)));
+        }
+        var declarations = new ArrayList<Declaration>();
+        var rejections = new ArrayList<Rejection>();
+        for (var object : objects) {
+            var read =
+                    ManifestReader.read(
+                            object.path("kind").asText().toLowerCase(Locale.ROOT)
+                                    + "/"
+                                    + ClusterClient.name(object),
+                            object.toString());
+            declarations.addAll(read.declarations());
+            rejections.addAll(read.rejections());
+        }
+        var hosts =
+                HostResolver.ofThisMachine()
+                        .resolveAll(
+                                declarations.stream().flatMap(Declaration::hosts).toList(),
+                                new TreeMap<>());
+        var reading =
+                IntentAssembly.assemble(
+                        "the cluster",
+                        new Declared.Whole(declarations, rejections),
+                        LastGood.NOTHING.with(hosts));
+        var errors = reading.errors().stream().map(Object::toString).toList();
+        if (reading instanceof IntentReading.Loaded loaded) {
+            notes.addAll(errors);
+            return loaded.intent();
+        }
+        throw new IOException(
+                "Selvedge would refuse this cluster's objects: " + String.join("; ", errors));
+    }
+
+    private void label(String name, boolean pending) throws IOException {
+        if (!(cluster.send("GET", NODES + name, null) instanceof ObjectNode node)) {
+            throw new IOException("this cluster has no Node " + name);
+        }
+        var labels = node.withObject("/metadata/labels");
+        if (labels.has(NodeManifest.MIGRATION) != pending) {
+            if (pending) {
+                labels.put(NodeManifest.MIGRATION, FabEdgeOperator.PENDING);
+            } else {
+                labels.remove(NodeManifest.MIGRATION);
+            }
+            cluster.send("PUT", NODES + name, node);
+        }
+    }
+
+    private void requirePrepared() throws IOException {
+        if (!operator().isPrepared()) {
+            throw new IOException(
+                    "FabEdge's operator serves all edges: 'selvedge migrate prepare' comes first");
+        }
+    }
+
+    private JsonNode fabric() throws IOException {
+        return cluster.list(IntentKind.FABRIC, "").stream()
+                .filter(fabric -> fabric.path("spec").has("workloads"))
+                .findFirst()
+                .orElseThrow(() ->
+                        new IOException(
+                                "Selvedge is not installed in this cluster: install its chart"));
+    }
+
+    private FabEdgeOperator operator() throws IOException {
+        if (cluster.send("GET", deployment(), null) instanceof ObjectNode deployment) {
+            return new FabEdgeOperator(deployment);
+        }
+        throw new IOException(
+                "the namespace %s has no Deployment fabedge-operator: name FabEdge's by --namespace"
+                        .formatted(namespace));
+    }
+
+    private String deployment() {
+        return "/apis/apps/v1/namespaces/%s/deployments/fabedge-operator".formatted(namespace);
+    }
+
+    private SortedMap<String, FabEdgeTunnels> tunnels() throws IOException {
+        var all = new TreeMap<String, FabEdgeTunnels>();
+        for (var map : cluster.list("/api/v1/namespaces/%s/configmaps".formatted(namespace))) {
+            var tunnels = FabEdgeTunnels.in(map);
+            if (tunnels != null) {
+                all.put(tunnels.name(), tunnels);
+            }
+        }
+        return all;
+    }
+}
