@@ -94,11 +94,11 @@ done
 systemctl poweroff -ff
 END
 
-node install --config /etc/selvedge/node.conf >/dev/null
+node node install --config /etc/selvedge/node.conf >/dev/null
 complaints=$(inside systemd-analyze verify --man=no default.target 2>&1) || true
 promise "systemd has nothing to say of the units: $complaints" test -z "$complaints"
 boot installed
-node uninstall --config /etc/selvedge/node.conf
+node node uninstall --config /etc/selvedge/node.conf
 boot uninstalled
 
 echo

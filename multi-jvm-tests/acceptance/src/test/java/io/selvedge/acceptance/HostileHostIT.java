@@ -339,6 +339,7 @@ class HostileHostIT {
                 ForkedSelvedge.start(
                         List.of("nsenter", "--net=" + Path.of("/run/netns", netns())),
                         files.resolve("uninstall.log"),
+                        "node",
                         "uninstall",
                         "--config",
                         files.resolve("node.conf").toString());

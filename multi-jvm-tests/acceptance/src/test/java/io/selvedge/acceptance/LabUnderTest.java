@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /**
  * The demo's fabric, up with direct paths, and what tests do to it and ask of it. One thread at a
@@ -56,8 +57,12 @@ final class LabUnderTest implements AutoCloseable {
     }
 
     static LabUnderTest up(String name, Path manifests) {
+        return up(name, manifests, _ -> {});
+    }
+
+    static LabUnderTest up(String name, Path manifests, Consumer<Lab> untouched) {
         var progress = new Progress(System.out);
-        var session = LabSession.of(name, progress);
+        var session = LabSession.of(name, progress).showingUntouched(untouched);
         session.down();
         return new LabUnderTest(
                 session, session.up(manifests, (_, _) -> List.of(), PATIENCE), progress);

@@ -12,7 +12,7 @@ final class Deployment {
     static final List<String> CALICO =
             List.of("ippools.crd.projectcalico.org", "ipamblocks.crd.projectcalico.org");
 
-    static final Path DEPLOY = Path.of("../../deploy");
+    static final Path DEPLOY = Path.of("../../deploy/chart");
 
     private Deployment() {}
 

@@ -26,7 +26,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.BooleanSupplier;
+import java.util.concurrent.Callable;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -76,12 +76,18 @@ class OperatorIT {
     void allComesAsItIsWantedAndOneNodeAtATime() throws Exception {
         Deployment.apply(kubernetes);
         kubernetes.kubectl(
-                "apply", "-f", "../../deploy/operator", "-f", "../../examples/calico/fabric.yaml");
+                "apply",
+                "-f",
+                "../../deploy/chart/operator",
+                "-f",
+                "../../examples/calico/fabric.yaml");
         node("cloud1", "connector");
         node("cloud2", "cloud-agent");
         node("stranger9", "worker");
         node("edge1", "edge");
         node("edge2", "edge");
+        node("edge8", "edge");
+        kubernetes.kubectl("label", "node/edge8", "selvedge.io/migration=pending");
         access = Deployment.cloudNode(kubernetes);
         try (var source =
                 new KubernetesIntentSource(
@@ -105,7 +111,7 @@ class OperatorIT {
     private void fromNothing() throws IOException {
         kubernetes.apply(
                 "apiVersion: fabedge.io/v1alpha1\nkind: Cluster\nmetadata: { name: tianjin }\nspec: { cidrs: [10.250.0.0/16] }");
-        want("image: one");
+        release("one");
         settle(() -> images().equals("{cloud1=one, cloud2=one, edge1=one, edge2=one}"));
         assertThat(get("ippools", "{.items[?(@.spec.disabled)].metadata.name}"))
                 .isEqualTo("beijing-10-245-0-0-16 tianjin-10-250-0-0-16");
@@ -119,7 +125,7 @@ class OperatorIT {
 
     private void aBrokenImageStopsAtTheFirstNode() throws IOException {
         nodes.cut().addAll(Set.of("cloud2", "edge1", "edge2"));
-        want("image: broken");
+        release("broken");
         settle(() ->
                 admin.configMaps()
                         .inNamespace("selvedge")
@@ -130,9 +136,10 @@ class OperatorIT {
                         .contains("4 pods wait"));
         nodes.cut().clear();
         settle(() -> images().equals("{cloud1=one, cloud2=broken, edge1=one, edge2=one}"));
-        assertThat(get("configmap/operator", "{.data.state}")).contains("cloud2", "no other until");
+        assertThat(get("configmap/operator", "{.data.state}"))
+                .contains("cloud2", "no other until", "it starts");
         nodes.cut().add("edge1");
-        want("image: two");
+        release("two");
         settle(() -> images().equals("{cloud1=two, cloud2=two, edge1=one, edge2=two}"));
         nodes.cut().clear();
         settle(() -> !images().contains("one") && images().contains("edge1"));
@@ -161,9 +168,9 @@ class OperatorIT {
 
     private void barePodsTakeOver() throws IOException {
         want("edges: Pods");
-        settle(() -> owners().endsWith("edge1=[Node], edge2=[Node]}"));
+        settle(() -> owners().endsWith("edge1=[Fabric], edge2=[Fabric]}"));
         node("edge3", "edge");
-        settle(() -> owners().endsWith("edge3=[Node]}"));
+        settle(() -> owners().endsWith("edge3=[Fabric]}"));
         assertThat(get("secrets", "{.items[*]}")).as("spent invitations").isEmpty();
         assertThat(
                         admin.getKubernetesSerialization()
@@ -190,7 +197,8 @@ class OperatorIT {
                                                     && line.contains("\"watch\"")));
             kubernetes.kubectl(
                     "set", "image", "daemonset/edge", "node=other", "--namespace=selvedge");
-            await().atMost(PATIENCE).until(() -> get("daemonset/edge", "{..image}").equals("two"));
+            await().atMost(PATIENCE)
+                    .until(() -> get("daemonset/edge", "{..containers[0].image}").equals("two"));
             kubernetes.kubectl("delete", "cluster", "tianjin");
             kubernetes.apply(
                     "apiVersion: v1\nkind: ConfigMap\nmetadata: { name: former, namespace: selvedge, labels: { app.kubernetes.io/managed-by: selvedge-operator } }");
@@ -211,14 +219,14 @@ class OperatorIT {
      * Until it is so, and a round has nothing to write. Kubelets are as slow as can be: they act
      * when no operator does.
      */
-    private void settle(BooleanSupplier so) throws IOException {
+    private void settle(Callable<Boolean> so) throws IOException {
         try (var api = new ResourceApi(access)) {
             await().pollInSameThread()
                     .pollInterval(Duration.ofMillis(20))
                     .atMost(PATIENCE)
                     .until(
                             () -> {
-                                boolean was = so.getAsBoolean();
+                                boolean was = so.call();
                                 boolean rests = !writeOnce(api) && !nodes.act();
                                 requireCare();
                                 return was && rests ? "settled" : images() + owners();
@@ -276,6 +284,28 @@ class OperatorIT {
         return byNode;
     }
 
+    /** As Helm does it: its own DaemonSet first. */
+    private void release(String image) throws IOException {
+        kubernetes.kubectl(
+                "patch",
+                "daemonset/cloud",
+                "--namespace=selvedge",
+                "-p",
+"""
+metadata: { annotations: { selvedge.io/agents: %1$s } }
+spec: { template: { metadata: { annotations: { selvedge.io/hash: %1$s } }, spec: { containers: [{ name: node, image: %1$s }] } } }
+"""
+                        .formatted(image));
+        if (!served.isEmpty()) {
+            var before = images();
+            settle(() ->
+                    get("configmap/operator", "{.data.state}")
+                            .contains("another image than the chart"));
+            assertThat(images()).as("half a release").isEqualTo(before);
+        }
+        want("image: %s, resources: { edge: { requests: { memory: 1024Mi } } }".formatted(image));
+    }
+
     private void want(String workloads) throws IOException {
         kubernetes.kubectl(
                 "patch",
@@ -295,7 +325,7 @@ class OperatorIT {
 apiVersion: v1
 kind: Node
 metadata: { name: %s, labels: { node-role.kubernetes.io/%s: "" } }
-status: { capacity: { pods: "9" }, conditions: [{ type: Ready, status: "False" }] }
+status: { capacity: { pods: "9", cpu: "2", memory: 2Gi }, conditions: [{ type: Ready, status: "False" }] }
 """
                         .formatted(name, role));
     }

@@ -307,6 +307,14 @@ public final class Lab {
         return LabKubernetes.of(paths, fabric).kubectl(arguments);
     }
 
+    /**
+     * The command that runs a line of bash where {@link ChartInstall} did, with its kubectl, helm
+     * and selvedge.
+     */
+    public List<String> workstation(String line) {
+        return new ChartInstall(paths, this).shell(line);
+    }
+
     /** By which one who may do everything asks its API server from any of its machines. */
     public Path kubeconfig() throws IOException {
         var own = Files.readString(paths.kubernetes().resolve("admin.kubeconfig"));

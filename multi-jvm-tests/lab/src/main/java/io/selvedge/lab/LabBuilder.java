@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
+import java.util.function.Consumer;
 
 /**
  * Builds a lab, step by step: files, enrolment, network, counters, cuts, nodes, pods. Whoever calls
@@ -58,7 +59,7 @@ final class LabBuilder {
     }
 
     /** Everything up to running nodes with pods; they need not carry yet. */
-    Lab build(LabSession.Cuts wanted) {
+    Lab build(LabSession.Cuts wanted, Consumer<Lab> untouched) {
         var fabric = enrol();
         var cuts = new TreeSet<>(wanted.of(topology, fabric));
         progress.print(
@@ -76,22 +77,27 @@ final class LabBuilder {
             progress.print("cut: " + cuts);
         }
         if (source.isKubernetes()) {
-            LabKubernetes.up(paths, fabric.authority());
+            LabKubernetes.up(paths, fabric.authority(), source == NodeConfig.Intent.KUBELETS);
             progress.print(
                     "Kubernetes: an API server in %s has the manifests"
                             .formatted(fabric.authority()));
         }
-        start(lab);
+        start(lab, untouched);
         progress.print(
                 "nodes started: " + topology.nodes().stream().map(LabTopology.Node::name).toList());
         return lab;
     }
 
-    private void start(Lab lab) {
+    private void start(Lab lab, Consumer<Lab> untouched) {
         try {
             new CloudOverlay(paths, topology, FolderEnroller.intent(paths)).lay();
             if (source == NodeConfig.Intent.KUBELETS) {
                 new LabKubelets(paths, lab).up();
+                progress.print("kubelets run, and have the images");
+            }
+            untouched.accept(lab);
+            if (source == NodeConfig.Intent.KUBELETS) {
+                new ChartInstall(paths, lab).run(progress);
             } else if (source == NodeConfig.Intent.OPERATOR) {
                 LabKubernetes.of(paths, lab.fabric()).operate(paths, lab);
                 PlayedKubelet.start(paths, lab);
@@ -132,6 +138,7 @@ final class LabBuilder {
     void pods(Lab lab, Duration patience) {
         if (source == NodeConfig.Intent.KUBELETS) {
             new LabKubelets(paths, lab).pods(patience.multipliedBy(2));
+            new ChartInstall(paths, lab).learnAddresses();
             progress.print("pods: %d, by kubelets".formatted(topology.pods().size()));
             return;
         }

@@ -75,7 +75,7 @@ public final class LabCommand extends CommandGroup {
                             names = "--kubelet",
                             description = {
                                 "With such an API server, give each node a real kubelet and containerd:",
-                                "they run those pods, and the lab's own."
+                                "Helm installs the chart from the real images, and they run the lab's pods too."
                             })
                     boolean kubelet,
             @Option(
@@ -175,6 +175,24 @@ public final class LabCommand extends CommandGroup {
                     List<String> arguments)
             throws IOException, InterruptedException {
         return new ProcessBuilder(lab().kubectl(arguments)).inheritIO().start().waitFor();
+    }
+
+    @Command(
+            description = {
+                "Run a line of bash with the kubectl, helm and plugin of a lab that was built with --kubelet.",
+                "It ends as that line does, with its exit code."
+            },
+            footer = {
+                "  selvedge lab shell 'kubectl selvedge images'",
+                "  selvedge lab shell 'helm -n selvedge history selvedge'"
+            })
+    int shell(
+            @Parameters(
+                            paramLabel = "LINE",
+                            description = "What to run, in the folder of its values.yaml.")
+                    String line)
+            throws IOException, InterruptedException {
+        return new ProcessBuilder(lab().workstation(line)).inheritIO().start().waitFor();
     }
 
     @Command(

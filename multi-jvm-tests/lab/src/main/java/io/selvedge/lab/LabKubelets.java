@@ -13,28 +13,30 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives each machine of a lab a real kubelet and containerd. They start all else: the cloud's pod,
- * in it the operator, by that the agents, which join by their tokens, and the lab's pods.
+ * Gives each machine of a lab a real kubelet and containerd. Selvedge is {@linkplain ChartInstall
+ * installed} from its images, and they start all: the cloud's pod, in it the operator, by that the
+ * agents, which join by their tokens, and the lab's pods.
  */
 record LabKubelets(LabPaths paths, Lab lab) {
 
     private static final String SCRIPT = "multi-jvm-tests/kubernetes/machine";
-    private static final String JAVA = System.getProperty("java.home");
 
     /** Whether a lab has them. */
     static boolean areIn(LabPaths paths) {
         return Files.exists(paths.root().resolve("images.tar"));
     }
 
+    /** Until all have their images, and Kubernetes knows them; nothing of Selvedge is on any. */
     void up() throws IOException {
-        Exec.must(script(), "image", paths.root().toString(), JAVA);
-        LabKubernetes.of(paths, lab.fabric()).operate(paths, lab);
+        Exec.must(script(), "image", paths.root().toString());
+        var kubernetes = LabKubernetes.of(paths, lab.fabric());
+        kubernetes.expectKubelets(lab);
         for (var node : lab.fabric().members().keySet()) {
-            if (!node.equals(lab.fabric().authority())) {
-                Files.delete(paths.config(node));
-            }
+            List.of(paths.enrolment(node), paths.data(node), paths.authority(node))
+                    .forEach(Lab::delete);
             boot(node);
         }
+        kubernetes.awaitKubelets();
     }
 
     /** Starts a machine, and returns at once. */
@@ -52,7 +54,6 @@ record LabKubelets(LabPaths paths, Lab lab) {
                         script(),
                         "up",
                         paths.root().toString(),
-                        JAVA,
                         node,
                         lab.machine(node).address().toString(),
                         LabKubernetes.programs("kubelet").path("kubelet"));

@@ -6,6 +6,7 @@ import io.selvedge.command.ExitCode;
 import io.selvedge.lab.kubernetes.ClusterFolder;
 import io.selvedge.lab.kubernetes.ControlPlaneCommands;
 import io.selvedge.lab.kubernetes.KubernetesPrograms;
+import io.selvedge.manifests.ManifestObject;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,15 +15,20 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * The API server of a lab, and its etcd, in the network of the node that publishes. They end with
  * the lab, as all does that runs in its namespaces.
  */
 final class LabKubernetes {
-    private static final int PORT = 6443;
+    static final int PORT = 6443;
     private static final int ETCD_PORT = 2379;
     private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+    /** The kinds that come with the chart. */
+    static final Set<String> OURS = Set.of("Fabric", "Community", "Cluster");
 
     private final ControlPlaneCommands commands;
     private final Netns netns;
@@ -47,8 +53,11 @@ final class LabKubernetes {
         return new LabKubernetes(paths, fabric.authority());
     }
 
-    /** Starts it, and has it know the lab's manifests and the node that reads them. */
-    static void up(LabPaths paths, String node) {
+    /**
+     * Starts it, and has it know the lab's manifests and the node that reads them; a bare one, only
+     * what is none of Selvedge's.
+     */
+    static void up(LabPaths paths, String node, boolean bare) {
         try {
             ClusterFolder.create(paths.kubernetes(), PORT);
             var kubernetes = new LabKubernetes(paths, node);
@@ -57,7 +66,12 @@ final class LabKubernetes {
                 Files.writeString(kubernetes.ranges, ranges.first() + "," + ranges.last());
             }
             kubernetes.start();
-            kubernetes.fill(paths);
+            kubernetes.begin(paths);
+            if (bare) {
+                kubernetes.apply(paths, kind -> !OURS.contains(kind));
+            } else {
+                kubernetes.fill(paths);
+            }
         } catch (IOException failed) {
             throw new LabException("cannot start Kubernetes: " + failed.getMessage(), failed);
         }
@@ -76,24 +90,37 @@ final class LabKubernetes {
 
     /** Has pods placed as in a cluster that was installed; agents have yet to join. */
     void operate(LabPaths paths, Lab lab) throws IOException {
-        startControllers();
-        must("apply", "-f", checkout().resolve("deploy/operator").toString());
+        expectKubelets(lab);
+        must("apply", "-f", checkout().resolve("deploy/chart/operator").toString());
         must(
                 "patch",
                 must("get", "fabrics", "-o", "name").strip(),
                 "--type=merge",
                 "-p",
-                "spec: { workloads: { image: 'localhost/selvedge:1' } }");
-        var authority = lab.fabric().authority();
+                "spec: { workloads: { image: selvedge-edge } }");
         for (var node : lab.fabric().members().keySet()) {
-            if (!node.equals(authority)) {
+            if (!node.equals(lab.fabric().authority())) {
                 Lab.delete(paths.enrolment(node));
             }
-            commands.cluster().writeKubelet(node, lab.machine(authority).address());
         }
     }
 
-    /** Once it can be spared, the operator replaces its own pod, which somebody else has made. */
+    void expectKubelets(Lab lab) throws IOException {
+        startControllers();
+        for (var node : lab.fabric().members().keySet()) {
+            commands.cluster().writeKubelet(node, lab.machine(lab.fabric().authority()).address());
+        }
+    }
+
+    void awaitKubelets() {
+        must(
+                "wait",
+                "nodes",
+                "--all",
+                "--for=jsonpath={.status.conditions[0].lastHeartbeatTime}",
+                "--timeout=3m");
+    }
+
     void awaitOperator(Duration patience) {
         must(
                 "wait",
@@ -128,21 +155,39 @@ final class LabKubernetes {
         return netns.enter(commands.kubectl(arguments));
     }
 
-    private void fill(LabPaths paths) throws IOException {
+    private void begin(LabPaths paths) {
         var ready = kubectl(List.of("get", "--raw", "/readyz"));
         if (!Await.until(PATIENCE, () -> Exec.run(ready, "").code() == 0)) {
             Exec.must(ready, "");
         }
-        var deploy = checkout().resolve("deploy");
+        if (hasCalico(paths)) {
+            var calico = checkout().resolve("multi-jvm-tests/kubernetes/calico.yaml").toString();
+            must("apply", "-f", calico);
+            must("wait", "--for=condition=Established", "-f", calico);
+        }
+    }
+
+    private static boolean hasCalico(LabPaths paths) {
+        return !Manifests.read(paths.intent()).names("IPPool").isEmpty();
+    }
+
+    /** The files of the lab's manifests that have such kinds alone. */
+    void apply(LabPaths paths, Predicate<String> kinds) {
+        Manifests.read(paths.intent())
+                .files()
+                .forEach((file, objects) -> {
+                    if (objects.stream().map(ManifestObject::kind).allMatch(kinds)) {
+                        must("apply", "-f", file.toString());
+                    }
+                });
+    }
+
+    private void fill(LabPaths paths) throws IOException {
+        var deploy = checkout().resolve("deploy/chart");
         must("apply", "-f", deploy.resolve("crds").toString());
         must("apply", "-f", deploy.resolve("rbac").toString());
-        if (!Manifests.read(paths.intent()).names("IPPool").isEmpty()) {
-            must(
-                    "apply",
-                    "-f",
-                    checkout().resolve("multi-jvm-tests/kubernetes/calico.yaml").toString(),
-                    "-f",
-                    deploy.resolve("operator/calico.yaml").toString());
+        if (hasCalico(paths)) {
+            must("apply", "-f", deploy.resolve("operator/calico.yaml").toString());
         }
         must("wait", "--for=condition=Established", "crd", "--all");
         must("apply", "-f", deploy.resolve("admission").toString());
@@ -152,7 +197,7 @@ final class LabKubernetes {
         commands.cluster().writeBearer(LabPaths.CLOUD, token.strip());
     }
 
-    private String must(String... arguments) {
+    String must(String... arguments) {
         return Exec.must(kubectl(List.of(arguments)), "");
     }
 

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * From nothing to a lab with pods, and back when that fails or Ctrl-C comes. The caller holds an
@@ -22,6 +23,7 @@ public final class LabSession {
 
     private final Progress progress;
     private Duration started = Duration.ZERO;
+    private Consumer<Lab> untouched = _ -> {};
     private NodeConfig.Intent source = NodeConfig.Intent.FOLDER;
 
     /** A session with the parts that production nodes need. */
@@ -50,8 +52,14 @@ public final class LabSession {
 
     /** Also has real kubelets run the nodes and their pods; waits while one is built. */
     public LabSession withKubelets() {
-        LabKubernetes.programs("kubelet");
+        LabKubernetes.programs("kubelet", "helm3", "helm4");
         source = NodeConfig.Intent.KUBELETS;
+        return this;
+    }
+
+    /** Has {@link #up} show its machines once they stand, and before Selvedge has touched any. */
+    public LabSession showingUntouched(Consumer<Lab> look) {
+        untouched = look;
         return this;
     }
 
@@ -66,7 +74,7 @@ public final class LabSession {
         boolean done = false;
         try {
             var builder = new LabBuilder(paths, read, source, enroller, progress);
-            var lab = builder.build(cuts);
+            var lab = builder.build(cuts, untouched);
             started = progress.elapsed();
             builder.pods(lab, patience);
             done = true;

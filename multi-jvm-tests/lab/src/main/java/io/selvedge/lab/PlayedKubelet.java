@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  */
 final class PlayedKubelet {
     private static final String READY =
-            "status: { conditions: [{ type: Ready, status: 'True' }], allocatable: { pods: 9 } }";
+            "status: { conditions: [{ type: Ready, status: 'True' }], allocatable: { pods: 9, cpu: 2, memory: 2Gi } }";
 
     private final LabPaths paths;
     private final Lab lab;

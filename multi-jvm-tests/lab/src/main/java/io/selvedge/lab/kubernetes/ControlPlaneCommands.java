@@ -51,6 +51,7 @@ public record ControlPlaneCommands(
                 "--enable-admission-plugins=NodeRestriction",
                 "--anonymous-auth=false",
                 "--allow-privileged=true",
+                "--kubelet-preferred-address-types=InternalIP",
                 "--audit-policy-file=" + ClusterFolder.AUDIT_POLICY,
                 "--audit-log-path=" + AUDIT_LOG,
                 "--profiling=false");

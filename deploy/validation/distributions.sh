@@ -1,0 +1,50 @@
+#!/usr/bin/env bash
+# The Debian package in a fresh root of Debian 12, Debian 13 and Ubuntu 24.04: installed, its demo run there with that
+# release's strongSwan, nftables and iproute2, and removed without a trace. Then one fabric of the three strongSwans.
+# Some fifteen minutes. Arguments name fewer: bookworm, trixie, noble.
+name=mixed && . "$(dirname "$0")/lane.sh"
+releases=("$@") work="$(mktemp -dp /var/tmp)"
+[ $# -gt 0 ] || releases=(bookworm trixie noble)
+trap 'lab down >/dev/null; rm -rf --one-file-system "$work"' EXIT
+
+inside() { # with mounts, processes and a network of its own
+  unshare --mount --net --pid --fork sh -ec 'mount --bind "$0" "$0"; cd "$0"
+    mount -t proc proc proc; mount -t sysfs sys sys; mount --rbind /dev dev; mount -t tmpfs run run; ip link set lo up
+    mkdir -p old; pivot_root . old; umount -l /old; exec env -i PATH=/usr/sbin:/usr/bin "$@"' "$work/$1" "${@:2}"
+}
+
+type mmdebstrap >/dev/null && [ -e /usr/share/keyrings/ubuntu-archive-keyring.gpg ] ||
+  apt-get install -qq -y --no-install-recommends mmdebstrap ubuntu-keyring >/dev/null
+./selvedge package >/dev/null
+package=(target/package/*.deb)
+needs="$(dpkg-deb -f "$package" Depends Recommends Suggests | cut -d: -f2 | tr -d ' ' | paste -sd,)"
+
+for release in "${releases[@]}"; do
+  components=main && [ "$release" != noble ] || components=main,universe
+  mmdebstrap --quiet --variant=minbase --components=$components --include="$needs,perl,man-db" "$release" "$work/$release"
+  cp "$package" "$work/$release/selvedge.deb"
+  inside "$release" dpkg -i /selvedge.deb >"$work/log" 2>&1 && [ -e "$work/$release/usr/lib/selvedge/dist/cloud.jsa" ] || fail "$(<"$work/log")"
+  [[ "$(inside "$release" man selvedge-node-install)" = *EXAMPLES* ]] || fail "no man page"
+  inside "$release" selvedge demo --cut-seconds 20 >"$work/log" 2>&1 || fail "$(tail -n 40 "$work/log")"
+  inside "$release" dpkg -r selvedge >/dev/null
+  [ ! -e "$work/$release/usr/lib/selvedge" ] || fail "$(find "$work/$release/usr/lib/selvedge")"
+  step "$release: the demo holds, with strongSwan $(inside "$release" dpkg-query -Wf '${Version}' charon-systemd)"
+done
+
+lab up -f examples/demo >/dev/null
+turn=0
+for node in edge1 edge2 edge3 edge4; do
+  release=${releases[++turn % ${#releases[@]}]}
+  printf '#!/bin/sh\nexec unshare --mount sh -c "%s"\n' \
+    "for each in dev proc run; do mount --rbind /\\\$each $work/$release/\\\$each; done; exec chroot $work/$release /usr/sbin/charon-systemd" >"$work/$node"
+  chmod +x "$work/$node"
+  echo "-Dselvedge.node.ipsec.charon=$work/$node" >"$root/nodes/$node/pod.jvmoptions"
+  lab reboot $node >/dev/null
+done
+await carries cloud1 edge{1,2,3,4}; await direct
+for node in cloud1 edge{1,2,3,4}; do
+  echo "        $node: $(grep -ohP 'Starting charon-systemd IKE daemon \(\KstrongSwan [0-9.]+' "$root/nodes/$node/data/charon/charon.log" | tail -n 1)"
+done
+ping_from edge1-a edge2-a; ping_from edge2-a edge4-a; ping_from edge3-a edge4-a; ping_from edge1-a cloud1-a
+sleep 5; none_lost
+step "ALL HELD"

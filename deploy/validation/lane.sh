@@ -1,0 +1,38 @@
+# What the lanes of this folder share. Each names its lab in $name, runs in the checkout, and needs root.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/../.."
+root=/run/selvedge-lab/$name
+lab() { ./selvedge lab --lab "$name" "$@"; }
+on() { nsenter --net="/run/netns/selv-$name-$1" "${@:2}"; }
+step() { printf '%4d s  %s\n' $SECONDS "$*"; }
+fail() { step "FAILED: $*"; exit 1; }
+await() { local until=$((SECONDS + 300)); until "$@" 2>/dev/null; do [ $SECONDS -lt $until ] || fail "$*"; sleep "${pause-1}"; done; }
+address() { on "$1" ip -4 -o address show eth0 | grep -oP 'inet \K[0-9.]+'; }
+status() { echo status | socat -t5 - "UNIX-CONNECT:$root/nodes/$1/data/node.sock"; }
+carries() { for each in "$@"; do [ "$(status "$each" | jq -r .health)" = carries ] || return; done; }
+direct() { [[ "$(lab status)" != *relay* ]]; }
+
+# Prints the folder of a commit's build, which is made once.
+build_of() {
+  local folder="${XDG_CACHE_HOME:-$HOME/.cache}/selvedge/release-$(git rev-parse --short=8 "$1")"
+  [ -e "$folder/selvedge" ] || { mkdir -p "$folder" && git archive "$1" | tar -x -C "$folder"; }
+  "$folder/selvedge" --help >/dev/null && echo "$folder"
+}
+
+pingers=()
+ping_from() {
+  nsenter --net="/run/netns/selv-$name-$1" ping -n -i 0.05 "$(address "$2")" >"$root/$1-$2.ping" &
+  pingers+=($!)
+}
+none_lost() { # one may be under way
+  kill -INT "${pingers[@]}"; wait "${pingers[@]}" || true; pingers=()
+  for each in "$root"/*.ping; do
+    awk -F'[= ]' -v flow="${each##*/}" '/bytes from/ { n++; if ($6 > last) last = $6 } /transmitted/ { sent = $1 }
+      END { printf "        %s: %d of %d lost\n", flow, last - n, sent; exit !n || last != n || sent - last > 2 }' "$each" || fail "pings were lost"
+    rm "$each"
+  done
+}
+
+type jq >/dev/null || apt-get install -qq -y jq >/dev/null
+[ ! -e "$root" ] || { echo "a lab '$name' is up: ./selvedge lab --lab $name down" >&2; exit 2; }
+trap '[ -n "${KEEP-}" ] || lab down >/dev/null' EXIT

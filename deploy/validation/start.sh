@@ -1,0 +1,26 @@
+#!/usr/bin/env bash
+# How soon an edge with its state present carries: from the start of its container of this build's image, and from the
+# start of the JVM of a former commit, until it says 'carries' (or, before that word, 'converged'). Medians of five.
+name=start && . "$(dirname "$0")/lane.sh"
+former="$(build_of "${1:?name a commit}")" pause=0.02
+jvm() { for pid in $(ip netns pids "selv-$name-edge1"); do ! grep -qsx java "/proc/$pid/comm" || echo "$pid"; done; }
+well() { [[ "$(status edge1)" =~ \"converged\":true|^[^[]*(\[[^{]*)?\"health\":\"carries\" ]]; }
+age() { awk -v now="$(cut -d' ' -f1 /proc/uptime)" -v tick="$(getconf CLK_TCK)" '{ print now - $22 / tick }' "/proc/$(jvm)/stat"; }
+median() { sort -n | sed -n 3p; }
+
+rounds() { # what ends the node, and has it start again
+  for _ in 1 2 3 4 5; do
+    sleep 20 # until the others are at rest again
+    local before="$(jvm)"
+    "$@" >/dev/null
+    await eval '! kill -0 $before'; await well
+    age # the entrypoint's process becomes the JVM
+  done
+}
+
+"$former/selvedge" lab --lab $name up -f "$former/examples/demo" >/dev/null
+of_jvm="$(rounds eval '"$former/selvedge" lab --lab $name kill edge1; "$former/selvedge" lab --lab $name start edge1 &' | median)"
+lab down >/dev/null
+lab up -f examples/demo --kubelet --timeout 200s >/dev/null
+of_container="$(rounds lab kubectl -- -n selvedge delete pods --field-selector=spec.nodeName=edge1 --wait=false | median)"
+awk -v a="$of_container" -v b="$of_jvm" -v commit="$1" 'BEGIN { printf "container %.2f s, JVM of %s %.2f s: %.2f\n", a, commit, b, a / b }'

@@ -1,0 +1,416 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.acceptance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.selvedge.cli.Selvedge;
+import io.selvedge.lab.Await;
+import io.selvedge.lab.ChartInstall;
+import io.selvedge.lab.ClearTextCounters;
+import io.selvedge.lab.Cut;
+import io.selvedge.lab.Dig;
+import io.selvedge.lab.Exec;
+import io.selvedge.lab.Jvm;
+import io.selvedge.lab.Lab;
+import io.selvedge.lab.LabSession;
+import io.selvedge.lab.NodeAnswer;
+import io.selvedge.lab.Pinger;
+import io.selvedge.lab.Progress;
+import io.selvedge.node.testing.JsonSchemas;
+import io.selvedge.socket.LineClient;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * O5, O7, O8, K4: a release's life, from the README's commands to its uninstall, with the real
+ * images on real kubelets. edge3 is FabEdge's at first. Needs root.
+ */
+class HelmIT {
+    private static final Duration PATIENCE = Duration.ofMinutes(4);
+    private static final Path FABEDGE = Path.of("src/test/resources/fabedge").toAbsolutePath();
+    private static final String UPGRADE =
+            "helm upgrade selvedge deploy/chart -n selvedge --values values.yaml ";
+
+    /** NET_BIND_SERVICE, NET_ADMIN, NET_RAW, SYS_PTRACE and SYS_ADMIN. */
+    private static final String CAPABILITIES = "0000000000283400";
+
+    private final Progress progress = new Progress(System.out);
+    private final LabSession session = LabSession.of("helm", progress);
+    private final Map<String, List<String>> before = new HashMap<>();
+    private final CompletableFuture<Instant> firstEdge = new CompletableFuture<>();
+
+    @AfterEach
+    void down() {
+        firstEdge.cancel(true);
+        if (!Boolean.getBoolean("lab.keep")) {
+            session.down();
+        }
+    }
+
+    @Test
+    void fromInstallToUninstall() throws Exception {
+        session.down();
+        session.withKubelets()
+                .showingUntouched(this::besideFabEdge)
+                .up(Path.of("src/test/resources/helm"), (_, _) -> List.of(), PATIENCE);
+        awaitCarrying("cloud1", "edge1", "edge2");
+        var began =
+                Files.getLastModifiedTime(lab().files().resolve("workstation/authority"))
+                        .toInstant();
+        progress.print(
+                "FIGURE from helm install to the first edge carrying: %d s"
+                        .formatted(Duration.between(began, firstEdge.get()).toSeconds()));
+        assertThat(Files.readString(LabUnderTest.checkout().resolve("README.md")))
+                .contains(ChartInstall.COMMANDS);
+        imagesAreSmallAndAccountedFor();
+        nodesHaveNoMoreThanTheyNeed();
+        thePluginAnswers();
+        aRollLosesNothing();
+        anEdgeNeedsNothingOfMetaServer();
+        anEdgeComesFromFabEdgeAndGoesBack();
+        uninstallLeavesHostsAsTheyWere();
+    }
+
+    private void besideFabEdge(Lab lab) {
+        on("edge3", "source " + FABEDGE.resolve("host.sh"));
+        Exec.must(
+                lab.kubectl(List.of("apply", "-f", FABEDGE.resolve("objects.yaml").toString())),
+                "");
+        assertThat(migrate("inspect"))
+                .contains("clusterCIDR: [10.244.0.0/16]", "cniType: flannel", "punches holes");
+        assertThat(migrate("prepare")).contains("keeps its 1 edges");
+        List.of("cloud1", "edge1", "edge2").forEach(node -> before.put(node, state(node)));
+        Thread.ofVirtual()
+                .start(() -> {
+                    Await.until(
+                            PATIENCE,
+                            () ->
+                                    firstEdge.isDone()
+                                            || carries(lab, "edge1")
+                                            || carries(lab, "edge2"));
+                    firstEdge.complete(Instant.now());
+                });
+    }
+
+    private void imagesAreSmallAndAccountedFor() throws IOException {
+        var images = LabUnderTest.checkout().resolve("target/images");
+        assertThat(Files.size(images.resolve("selvedge-edge.tar"))).isLessThan(90_000_000);
+        var architecture = sh("dpkg --print-architecture").strip();
+        assertThat(
+                        Files.readString(
+                                images.resolve(
+                                        "selvedge-edge.%s.cdx.json".formatted(architecture))))
+                .contains(
+                        "pkg:deb/debian/nftables@",
+                        "pkg:deb/debian/openjdk-25",
+                        "pkg:maven/com.typesafe.akka/akka-actor_2.13@2.8.5")
+                .doesNotContain("strongswan", "fabric8");
+        assertThat(
+                        Files.readString(
+                                images.resolve(
+                                        "selvedge-strongswan.%s.cdx.json".formatted(architecture))))
+                .contains(
+                        "pkg:deb/debian/charon-systemd@",
+                        "pkg:deb/debian/containernetworking-plugins@");
+    }
+
+    private void nodesHaveNoMoreThanTheyNeed() throws IOException {
+        assertThat(sh("kubectl -n selvedge get secrets -o name")).doesNotContain("authority");
+        for (var node : List.of("cloud1", "edge1")) {
+            assertThat(Exec.must(lab().netns(node).command(List.of("nft", "list", "ruleset")), ""))
+                    .as("for the host's own, older nft")
+                    .contains("table inet selvedge");
+            var process = Path.of("/proc/" + lab().process(node).pid().orElseThrow());
+            assertThat(Files.readString(process.resolve("status")))
+                    .contains("CapBnd:\t" + CAPABILITIES, "NoNewPrivs:\t1");
+            assertThat(Files.readString(process.resolve("mounts")))
+                    .containsPattern("(?m)^\\S+ / \\S+ ro,");
+            assertThat(Files.readString(process.resolve("maps")))
+                    .as("its class archive")
+                    .containsPattern("dist/(node|cloud).jsa");
+            assertThat(Files.readString(process.resolve("cmdline")).split("\0", -1))
+                    .as("as whoever else starts a node")
+                    .containsAll(
+                            sh("nsenter --all --target=%s /usr/bin/selvedge node --config /etc/selvedge/node.conf --print"
+                                            .formatted(process.getFileName()))
+                                    .lines()
+                                    .toList());
+        }
+    }
+
+    private void thePluginAnswers() {
+        assertThat(sh("kubectl selvedge cluster-info")).contains("beijing", "10.244.0.0/16");
+        assertThat(sh("kubectl selvedge images"))
+                .containsPattern(
+                        "edge1 .* localhost/selvedge-edge:.* localhost/selvedge-strongswan:")
+                .doesNotContain("edge3");
+        assertThat(sh("kubectl selvedge images -o json | jq -r '.pods[].node'"))
+                .isEqualTo("cloud1\nedge1\nedge2\n");
+        assertThat(sh("kubectl selvedge --node cloud1 swanctl -- --list-sas"))
+                .contains("ESTABLISHED");
+        assertThat(
+                        sh(
+                                "kubectl selvedge support-bundle --to - >bundle.zip && unzip -p bundle.zip host/nftables.txt"))
+                .contains("table inet selvedge");
+        assertThat(
+                        sh(
+                                "kubectl selvedge net-tool cloud1 && kubectl -n selvedge exec net-tool-cloud1 -- fping "
+                                        + lab().podAddress("edge1-a")))
+                .contains("is alive");
+        sh("kubectl -n selvedge delete pod net-tool-cloud1");
+    }
+
+    private void aRollLosesNothing() {
+        await().atMost(PATIENCE)
+                .until(() ->
+                        Stream.ofNullable(lab().status("edge1"))
+                                .flatMap(status -> Stream.ofNullable(status.tunnel("edge2")))
+                                .anyMatch(NodeAnswer.Tunnel::isDirect));
+        var tunnels = tunnels();
+        try (var toEdge = ping("edge1", "edge2");
+                var toCloud = ping("edge2", "cloud1")) {
+            sh(UPGRADE + "--set agent.image.repository=localhost/selvedge-strongswan");
+            await().atMost(PATIENCE)
+                    .untilAsserted(() ->
+                            assertThat(sh("kubectl selvedge rollout 0 2>&1 || true"))
+                                    .contains(
+                                            "the roll stands: the pod of edge1",
+                                            "it ended with 1",
+                                            "Read-only file system"));
+            assertThat(sh("kubectl selvedge images"))
+                    .containsPattern("edge2 .* localhost/selvedge-edge:");
+            sh("helm rollback selvedge -n selvedge && kubectl selvedge rollout");
+            progress.print("a broken image has stopped at the first edge, and is taken back");
+
+            var began = Instant.now();
+            sh(
+                    UPGRADE
+                            + "--values deploy/chart/frameworks/kubeedge.yaml --set image.tag=next && kubectl selvedge rollout");
+            assertThat(sh("kubectl selvedge images").lines().skip(1))
+                    .hasSize(3)
+                    .allMatch(line -> line.matches(".*:next .*:next"));
+            var reports = Pinger.stop(List.of(toEdge, toCloud));
+            progress.print(
+                    "FIGURE three nodes rolled in %d s: %s"
+                            .formatted(
+                                    Duration.between(began, Instant.now()).toSeconds(), reports));
+            assertThat(reports).allSatisfy(report -> assertThat(report.lostAt()).isEmpty());
+        }
+        assertThat(tunnels()).isEqualTo(tunnels);
+        assertThat(
+                        sh(
+                                "kubectl get -n selvedge daemonset/cloud fabric/beijing --show-managed-fields -o json | jq -c '[.items[].metadata.managedFields[] | select(.subresource != \"status\").manager] | unique'"))
+                .isEqualTo("[\"helm\"]\n");
+    }
+
+    private void anEdgeNeedsNothingOfMetaServer() throws IOException {
+        sh("kubectl create service clusterip lab --clusterip=10.96.0.77 --tcp=80:8080");
+        var served =
+                lab().netns("edge2-a")
+                        .command(
+                                List.of(
+                                        "socat",
+                                        "-T2",
+                                        "-u",
+                                        "TCP:10.96.0.77:80,connect-timeout=2",
+                                        "-"));
+        await().atMost(PATIENCE).until(() -> Exec.run(served, "").out().startsWith("edge"));
+        try (var meta = new MetaServerDouble(lab().netns("edge1"))) {
+            lab().cut(Cut.of("plant-a", null));
+            var stale =
+                    CompletableFuture.supplyAsync(() ->
+                            Exec.must(
+                                    lab().netns("edge1")
+                                            .command(
+                                                    List.of(
+                                                            "socat",
+                                                            "-t30",
+                                                            "-",
+                                                            "TCP:127.0.0.1:"
+                                                                    + MetaServerDouble.PORT
+                                                                    + ",shut-none")),
+                                    "GET /api/v1/pods HTTP/1.0\r\n\r\n"));
+            lab().process("edge1").kill();
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> {
+                        assertThat(
+                                        Dig.from(
+                                                        lab().netns("edge1-a"),
+                                                        "@169.254.25.10",
+                                                        "lab.default.svc.cluster.local")
+                                                .answers())
+                                .singleElement()
+                                .asString()
+                                .endsWith("10.96.0.77");
+                        assertThat(
+                                        new String(
+                                                new LineClient(
+                                                                lab().files()
+                                                                        .resolve(
+                                                                                "nodes/edge1/data/node.sock"),
+                                                                PATIENCE)
+                                                        .ask("service lab edge1"),
+                                                StandardCharsets.UTF_8))
+                                .contains('"' + lab().podAddress("edge1-a") + ":8080")
+                                .doesNotContain("10.244.1.9");
+                    });
+            assertThat(stale.join()).as("what one who asks is told").contains("10.244.1.99");
+            assertThat(meta.asked()).containsExactly("/api/v1/pods");
+        } catch (AssertionError failed) {
+            throw new AssertionError(String.join("\n", lab().process("edge1").logTail(12)), failed);
+        } finally {
+            lab().healAll();
+        }
+    }
+
+    private void anEdgeComesFromFabEdgeAndGoesBack() {
+        assertThat(migrate("inspect"))
+                .containsPattern("edge3 +fabedge +10.244.3.0/24 +beijing.connector +differs")
+                .contains("edge3: it loses tianjin.edge1", "the connector loses tianjin.connector");
+        assertThat(
+                        JsonSchemas.violations(
+                                "migration.schema.json", migrate("inspect", "-o", "json")))
+                .isEmpty();
+        var pod = lab().podAddress("edge3-a");
+        before.put("edge3", state("edge3"));
+
+        migrate("take", "edge3");
+        assertThat(state("edge3").toString())
+                .doesNotContain(
+                        "FABEDGE", "192.168.50.1 dev eth0 table 220", "net.d/fabedge.conflist")
+                .contains("networks/selvedge/" + pod, "br-fabedge");
+        try (var both = ping("cloud1", "edge3")) {
+            LabUnderTest.untilAnswered(List.of(both), PATIENCE);
+        }
+        assertThat(lab().podAddress("edge3-a")).isEqualTo(pod);
+
+        migrate("take", "edge3", "--back");
+        assertThat(HostState.difference(before.get("edge3"), state("edge3")))
+                .as("but for its keys")
+                .allMatch(line -> line.matches("\\+ file: .*/(etc|lib|run)/selvedge.*"));
+        Exec.must(lab().netns("edge3").command(List.of("fping", pod)), "");
+    }
+
+    private void uninstallLeavesHostsAsTheyWere() {
+        assertThat(ClearTextCounters.total(lab().counters().read())).isZero();
+        lab().cut(Cut.of("edge2", null));
+        sh("helm uninstall selvedge -n selvedge");
+        List.of("cloud1", "edge1", "edge3").forEach(this::awaitAsBefore);
+        assertThat(state("edge2"))
+                .as("it has yet to hear of it")
+                .contains("nft: table inet selvedge");
+        lab().healAll();
+        awaitAsBefore("edge2");
+        sh("kubectl -n selvedge rollout status daemonset/uninstall --timeout=2m");
+    }
+
+    private void awaitAsBefore(String node) {
+        await().atMost(PATIENCE)
+                .pollInterval(Duration.ofSeconds(1))
+                .untilAsserted(() ->
+                        assertThat(
+                                        HostState.difference(
+                                                Objects.requireNonNull(before.get(node)),
+                                                state(node)))
+                                .as(node)
+                                .isEmpty());
+    }
+
+    private List<String> state(String node) {
+        var root = Path.of("/proc", kubelet(node), "root");
+        return HostState.of(
+                lab().netns(node),
+                Stream.of(
+                                "etc",
+                                "opt/cni",
+                                "run/selvedge",
+                                "run/netns/selvedge-probe",
+                                "var/lib/selvedge",
+                                "var/lib/cni/networks")
+                        .map(root::resolve)
+                        .toList());
+    }
+
+    private String kubelet(String node) {
+        return Exec.must(
+                        List.of(
+                                "sh",
+                                "-c",
+                                "for pid in $(ip netns pids $0); do ! grep -qsx kubelet /proc/$pid/comm || echo $pid; done",
+                                lab().netns(node).name()),
+                        "")
+                .lines()
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private void on(String node, String line) {
+        Exec.must(
+                List.of(
+                        "nsenter",
+                        "--mount",
+                        "--net",
+                        "--target=" + kubelet(node),
+                        "bash",
+                        "-c",
+                        line),
+                "");
+    }
+
+    private List<String> tunnels() {
+        return Stream.of("edge1", "edge2")
+                .flatMap(node -> Objects.requireNonNull(lab().status(node)).tunnels().stream())
+                .map(tunnel -> tunnel.peer() + " " + tunnel.ids())
+                .toList();
+    }
+
+    private void awaitCarrying(String... nodes) {
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(lab().notCarrying()).doesNotContainKeys(nodes));
+    }
+
+    private static boolean carries(Lab lab, String node) {
+        var status = lab.status(node);
+        return status != null && status.health().equals("carries");
+    }
+
+    private Pinger ping(String from, String to) {
+        return Pinger.start(
+                from + "->" + to, lab().netns(from + "-a"), null, lab().podAddress(to + "-a"));
+    }
+
+    private String migrate(String... arguments) {
+        var words =
+                new ArrayList<>(
+                        List.of(
+                                "migrate",
+                                "--kubeconfig="
+                                        + lab().files().resolve("kubernetes/admin.kubeconfig")));
+        words.addAll(List.of(arguments));
+        return Exec.must(
+                lab().netns("cloud1").command(Jvm.of(Selvedge.class.getName(), words)), "");
+    }
+
+    private String sh(String line) {
+        return Exec.must(lab().workstation("set -o pipefail; " + line), "");
+    }
+
+    private Lab lab() {
+        return session.open();
+    }
+}

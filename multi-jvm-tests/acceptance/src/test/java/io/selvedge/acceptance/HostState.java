@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.acceptance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.lab.Exec;
+import io.selvedge.lab.Netns;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * All that a host has and Selvedge might change, as lines to compare; pods' and kubelets' own
+ * apart.
+ */
+final class HostState {
+    private static final String LOOK =
+            """
+            part() { "${@:2}" 2>/dev/null | grep -vE 'veth|fe80:|KUBE-|^[#*]|^COMMIT|^:[A-Z]+ ACCEPT' | sed "s|^|$1: |"; }
+            tables() { { nft list tables || echo "nft fails"; } | grep -vE ' ip6? (filter|nat|mangle)$'; }
+            sets() { ipset save | sed 's/ initval.*//'; }
+            settings() { sysctl -a -r '^net[.](ipv4|ipv6|core)' | grep -v fastopen_key; }
+            daemons() { for pid in $(ip netns pids "$0"); do grep -xE 'charon.*|java|fping' /proc/$pid/comm; done; }
+            part link ip -br link
+            part address ip -br address
+            part route ip route show table all
+            part rule ip rule
+            part rule6 ip -6 rule
+            part policy ip xfrm policy
+            part nft tables
+            part iptables iptables-save
+            part ipset sets
+            part sysctl settings
+            part process daemons
+            part file find "$@"
+            """;
+
+    private HostState() {}
+
+    /**
+     * @param folders as this process sees them; all in them counts
+     */
+    static List<String> of(Netns host, List<Path> folders) {
+        var command = new ArrayList<>(List.of("bash", "-c", LOOK, host.name()));
+        folders.forEach(folder -> command.add(folder.toString()));
+        var lines = Exec.run(host.command(command), "").out().lines().sorted().toList();
+        assertThat(lines)
+                .anyMatch(line -> line.startsWith("link: eth0"))
+                .anyMatch(line -> line.contains("ip_forward"));
+        return lines;
+    }
+
+    /** What came, with a plus, and what went. */
+    static List<String> difference(List<String> before, List<String> after) {
+        return Stream.concat(
+                        after.stream()
+                                .filter(line -> !before.contains(line))
+                                .map(line -> "+ " + line),
+                        before.stream()
+                                .filter(line -> !after.contains(line))
+                                .map(line -> "- " + line))
+                .toList();
+    }
+}

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.acceptance;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.sun.net.httpserver.HttpServer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/** A real Prometheus that scrapes all nodes of a lab, with our rules: none of them waits. */
+final class LabPrometheus implements AutoCloseable {
+    static final Path MONITORING = LabUnderTest.checkout().resolve("deploy/chart/monitoring");
+
+    private final HttpServer nodes;
+    private final Process process;
+    private final int port;
+
+    LabPrometheus(LabUnderTest fabric, Path folder) throws IOException {
+        var loopback = InetAddress.getLoopbackAddress();
+        nodes = HttpServer.create(new InetSocketAddress(loopback, 0), 0);
+        nodes.setExecutor(task -> Thread.ofVirtual().start(task));
+        nodes.createContext(
+                "/",
+                exchange -> {
+                    try (exchange) {
+                        var text =
+                                fabric.ask(
+                                                exchange.getRequestURI().getPath().substring(1),
+                                                "metrics")
+                                        .getBytes(StandardCharsets.UTF_8);
+                        exchange.sendResponseHeaders(200, text.length);
+                        exchange.getResponseBody().write(text);
+                    }
+                });
+        nodes.start();
+        Files.writeString(
+                folder.resolve("rules.yaml"),
+                Files.readString(MONITORING.resolve("alerts.yaml"))
+                        .replaceAll("(?m)^ +for: .*\n", ""));
+        var targets =
+                fabric.lab().topology().nodes().stream()
+                        .map(node ->
+                                "{ targets: ['127.0.0.1:%d'], labels: { instance: %2$s, __metrics_path__: /%2$s } }"
+                                        .formatted(nodes.getAddress().getPort(), node.name()))
+                        .toList();
+        Files.writeString(
+                folder.resolve("prometheus.yml"),
+                """
+                global: { scrape_interval: 2s, evaluation_interval: 1s }
+                rule_files: [rules.yaml]
+                scrape_configs: [{ job_name: selvedge, static_configs: %s }]
+                """
+                        .formatted(targets));
+        try (var free = new ServerSocket(0, 1, loopback)) {
+            port = free.getLocalPort();
+        }
+        process =
+                new ProcessBuilder(
+                                "prometheus",
+                                "--config.file=prometheus.yml",
+                                "--storage.tsdb.path=data",
+                                "--web.listen-address=127.0.0.1:" + port)
+                        .directory(folder.toFile())
+                        .redirectErrorStream(true)
+                        .redirectOutput(folder.resolve("log").toFile())
+                        .start();
+    }
+
+    /** The series that an expression gives now; one that is no PromQL throws. */
+    JsonNode query(String expression) throws IOException {
+        var url =
+                URI.create(
+                        "http://127.0.0.1:%d/api/v1/query?query=%s"
+                                .formatted(
+                                        port,
+                                        URLEncoder.encode(expression, StandardCharsets.UTF_8)));
+        try (var in = url.toURL().openStream()) {
+            return new ObjectMapper().readTree(in).at("/data/result");
+        }
+    }
+
+    /** As {@code ALERT NODE}. */
+    List<String> firing() throws IOException {
+        return query("ALERTS")
+                .valueStream()
+                .map(each ->
+                        each.at("/metric/alertname").asText()
+                                + " "
+                                + each.at("/metric/instance").asText())
+                .toList();
+    }
+
+    @Override
+    public void close() {
+        process.destroyForcibly().onExit().join();
+        nodes.stop(0);
+    }
+}

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.acceptance;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import io.selvedge.lab.Await;
+import io.selvedge.lab.Netns;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/**
+ * KubeEdge's MetaServer on an edge that is cut off and does not know it yet, as edgecore 1.23.1 was
+ * seen to be: ten seconds for each answer, an empty list for what it never stored, a pod as it was
+ * minutes ago, and by watch one that is long deleted.
+ */
+final class MetaServerDouble implements AutoCloseable {
+    static final int PORT = 10550;
+    private static final Duration SILENT_CUT = Duration.ofSeconds(10);
+    private static final String POD =
+            "{\"kind\":\"Pod\",\"metadata\":{\"name\":\"%s\",\"namespace\":\"default\",\"labels\":{\"app\":\"lab\"}},\"status\":{\"phase\":\"Running\",\"podIP\":\"%s\"}}";
+
+    private final HttpServer server;
+    private final List<String> asked = new CopyOnWriteArrayList<>();
+
+    MetaServerDouble(Netns edge) {
+        server =
+                edge.inside(() ->
+                        HttpServer.create(
+                                new InetSocketAddress(InetAddress.getLoopbackAddress(), PORT), 0));
+        server.setExecutor(task -> Thread.ofVirtual().start(task));
+        server.createContext("/", this::answer);
+        server.start();
+    }
+
+    List<String> asked() {
+        return List.copyOf(asked);
+    }
+
+    private void answer(HttpExchange exchange) throws IOException {
+        var target = exchange.getRequestURI().toString();
+        asked.add(target);
+        Await.pass(SILENT_CUT);
+        String body;
+        if (!target.contains("/pods")) {
+            body = "{\"items\":[]}";
+        } else if (target.contains("watch=")) {
+            body =
+                    "{\"type\":\"ADDED\",\"object\":%s}"
+                            .formatted(POD.formatted("ghost", "10.244.1.98"));
+        } else {
+            body =
+                    "{\"metadata\":{},\"items\":[%s]}"
+                            .formatted(POD.formatted("edge1-a", "10.244.1.99"));
+        }
+        var bytes = body.getBytes(StandardCharsets.UTF_8);
+        exchange.sendResponseHeaders(200, bytes.length);
+        try (var out = exchange.getResponseBody()) {
+            out.write(bytes);
+        }
+    }
+
+    @Override
+    public void close() {
+        server.stop(0);
+    }
+}

@@ -1,0 +1,353 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.acceptance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.selvedge.cli.Selvedge;
+import io.selvedge.command.Span;
+import io.selvedge.lab.Cut;
+import io.selvedge.lab.Exec;
+import io.selvedge.lab.Jvm;
+import io.selvedge.lab.Lab;
+import io.selvedge.node.testing.JsonSchemas;
+import io.selvedge.pki.CertificateAuthority;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import javax.xml.parsers.DocumentBuilderFactory;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * O2, O3, O5: what an operator has beside a fabric of plain hosts, and how it leaves them. Needs
+ * root.
+ */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class OperationsIT {
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Map<String, List<String>> BEFORE = new HashMap<>();
+
+    @TempDir private static Path folder;
+    private static LabUnderTest fabric;
+
+    @BeforeAll
+    static void up() {
+        fabric =
+                LabUnderTest.up(
+                        "operations",
+                        LabUnderTest.examples(),
+                        lab ->
+                                lab.topology()
+                                        .nodes()
+                                        .forEach(node ->
+                                                BEFORE.put(node.name(), state(lab, node.name()))));
+        fabric.awaitCalm();
+    }
+
+    @AfterAll
+    static void down() {
+        fabric.close();
+    }
+
+    @Test
+    @Order(1)
+    void commandsTellWhatFabctlDid() throws Exception {
+        assertThat(
+                        JsonSchemas.violations(
+                                "cluster-info.schema.json",
+                                on("cloud1", "cluster-info", "-o", "json")))
+                .isEmpty();
+        var picture =
+                DocumentBuilderFactory.newInstance()
+                        .newDocumentBuilder()
+                        .parse(
+                                new ByteArrayInputStream(
+                                        on("cloud1", "topology", "--svg")
+                                                .getBytes(StandardCharsets.UTF_8)));
+        assertThat(picture.getElementsByTagName("circle").getLength()).isEqualTo(5);
+        assertThat(picture.getDocumentElement().getTextContent())
+                .contains("edge3, edge4: ")
+                .doesNotContain("edge1, edge3");
+
+        var config = "--config=" + files("edge1").resolve("node.conf");
+        assertThat(selvedge("edge1", "swanctl", config, "--direct", "--", "--list-sas").out())
+                .contains("ESTABLISHED", "edge2")
+                .doesNotContain("cloud1");
+        var certificates = on("edge1", "cert", "view", "-o", "json");
+        assertThat(JsonSchemas.violations("certificates.schema.json", certificates)).isEmpty();
+        assertThat(certificates).contains(fabric.lab().fabric().member("edge1").fabricAddress());
+        assertThat(on("edge1", "cert", "verify")).contains("edge1", "is valid");
+        var strangers =
+                Files.writeString(
+                        folder.resolve("ca.crt"),
+                        CertificateAuthority.create("beijing", Instant.now(), new SecureRandom())
+                                .certificatePem());
+        assertThat(selvedge("edge1", "cert", "verify", config, strangers.toString()).err())
+                .contains("no CA that this node believes");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"cloud1", "edge1"})
+    @Order(2)
+    void aSupportBundleHasNoSecretOfTheLab(String node) throws IOException {
+        var log = files(node).resolve("data/charon/charon.log");
+        Files.writeString(
+                log,
+                Files.readString(files(node).resolve("enrolment/ike.key")),
+                StandardOpenOption.APPEND);
+        var zip = folder.resolve(node + ".zip").toString();
+        on(node, "support-bundle", "--to", zip);
+        var all = Exec.must(List.of("unzip", "-p", zip), "");
+        assertThat(all)
+                .contains(
+                        "table inet selvedge",
+                        "ESTABLISHED",
+                        "selvedge_tunnel_carries",
+                        "data-dir",
+                        "REDACTED");
+        var secrets = new ArrayList<String>();
+        try (var files = Files.walk(fabric.lab().files())) {
+            for (var file :
+                    files.filter(each -> each.toString().matches(".*[./](key|password)"))
+                            .toList()) {
+                var bytes = Files.readAllBytes(file);
+                secrets.addAll(
+                        List.of(
+                                HexFormat.of().formatHex(bytes),
+                                Base64.getEncoder().encodeToString(bytes)));
+                new String(bytes, StandardCharsets.ISO_8859_1)
+                        .lines()
+                        .filter(line -> line.length() > 15 && !line.startsWith("-----"))
+                        .forEach(secrets::add);
+            }
+        }
+        assertThat(secrets).hasSizeGreaterThan(50).noneMatch(all::contains);
+    }
+
+    @Test
+    @Order(3)
+    void everyAlertIsSilentUntilItsTroubleComes() throws IOException {
+        var rules = Files.readString(LabPrometheus.MONITORING.resolve("alerts.yaml"));
+        try (var prometheus =
+                new LabPrometheus(fabric, Files.createDirectory(folder.resolve("prometheus")))) {
+            await().atMost(PATIENCE)
+                    .ignoreExceptions()
+                    .until(() ->
+                            prometheus.query("count_over_time(selvedge_records[1m]) > 2").size()
+                                    == 5);
+            await().atMost(PATIENCE).untilAsserted(() -> assertThat(prometheus.firing()).isEmpty());
+
+            Files.writeString(files("edge2").resolve("cni/net.d/00-other.conflist"), "{}");
+            fabric.lab().cut(Cut.of("edge3", null));
+            attempt(
+                    "edge1",
+                    "ip route add default via 192.168.50.1 table 99; ip rule add priority 10 to 10.244.4.99 table 99");
+            attempt("edge1-a", "ping -c1 -W1 10.244.4.99");
+            attempt(
+                    "edge1-b",
+                    "ip address add 10.244.3.99/32 dev eth0; ping -c1 -W1 -I 10.244.3.99 "
+                            + fabric.lab().podAddress("cloud1-a"));
+            attempt(
+                    "edge4",
+                    "timeout 2 socat -b64 -u /dev/zero UDP-SENDTO:%s:7946,bind=%s"
+                            .formatted(address("cloud1"), address("edge4")));
+            var expected =
+                    new ArrayList<>(
+                            List.of(
+                                    "SelvedgeFault edge2",
+                                    "SelvedgeTunnelDead edge4",
+                                    "SelvedgeNodeCutOff edge3",
+                                    "SelvedgeCloudUnheard edge3",
+                                    "SelvedgeClearTextStopped edge1",
+                                    "SelvedgeSpoofing edge1",
+                                    "SelvedgeFlood cloud1"));
+            var fired = new HashSet<String>();
+            awaitFired(prometheus, fired, expected);
+            fabric.lab().process("edge2").kill();
+            expected.add("SelvedgeNodeSilent edge2");
+            awaitFired(prometheus, fired, expected);
+            assertThat(found("alert: (\\w+)", rules))
+                    .containsExactlyInAnyOrderElementsOf(
+                            expected.stream().map(each -> each.split(" ", -1)[0]).toList());
+
+            var dashboard =
+                    new ObjectMapper()
+                            .readTree(LabPrometheus.MONITORING.resolve("dashboard.json").toFile());
+            for (var series : found("(selvedge_\\w+)", rules + dashboard)) {
+                assertThat(prometheus.query("last_over_time(%s[5m])".formatted(series)))
+                        .as(series)
+                        .isNotEmpty();
+            }
+            for (var expression : dashboard.findValuesAsText("expr")) {
+                assertThat(
+                                prometheus.query(
+                                        "last_over_time((%s)[5m:2s])"
+                                                .formatted(
+                                                        expression
+                                                                .replace("$node", ".*")
+                                                                .replace(
+                                                                        "$__rate_interval", "5m"))))
+                        .as(expression)
+                        .isNotEmpty();
+            }
+        }
+        assertThat(found("for: (\\w+)", rules))
+                .as("longer than anything that the demo does")
+                .hasSameSizeAs(found("alert: (\\w+)", rules))
+                .allMatch(time -> Span.parse(time).toMinutes() >= 5);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"edge4", "cloud1"})
+    @Order(5)
+    void uninstallLeavesAHostAsItWas(String node) {
+        on(node, "node", "install");
+        assertThat(difference(node))
+                .anyMatch(line -> line.endsWith("selvedge.service"))
+                .anyMatch(line -> line.startsWith("+ sysctl"));
+        assertThat(
+                        selvedge(
+                                        node,
+                                        "node",
+                                        "uninstall",
+                                        "--config=" + files(node).resolve("node.conf"))
+                                .err())
+                .contains("the node runs");
+        fabric.lab().process(node).kill();
+        on(node, "node", "uninstall");
+        assertThat(difference(node)).isEmpty();
+        assertThat(on(node, "node", "uninstall")).as("again").contains("stay");
+    }
+
+    /**
+     * It is cut off; one daemon was killed and the other hangs; its keys are damaged; a route was
+     * taken.
+     */
+    @Test
+    @Order(4)
+    void alsoInTheMiddleOfTrouble() throws IOException {
+        on("edge3", "node", "install");
+        fabric.lab().process("edge3").kill();
+        fabric.daemon("edge3", "charon").destroyForcibly();
+        attempt(
+                "edge3",
+                "kill -STOP %d; ip route del unreachable 10.244.0.0/16"
+                        .formatted(fabric.daemon("edge3", "direct").pid()));
+        Files.writeString(files("edge3").resolve("enrolment/records"), "");
+        on("edge3", "node", "uninstall", "--purge");
+        assertThat(difference("edge3")).isEmpty();
+        assertThat(List.of("enrolment", "data", "node.conf"))
+                .noneMatch(name -> Files.exists(files("edge3").resolve(name)));
+    }
+
+    private static void awaitFired(
+            LabPrometheus prometheus, Set<String> fired, List<String> expected) {
+        await().atMost(PATIENCE)
+                .pollInterval(Duration.ofSeconds(1))
+                .untilAsserted(() -> {
+                    fired.addAll(prometheus.firing());
+                    assertThat(fired).containsAll(expected);
+                });
+    }
+
+    private static List<String> found(String pattern, String text) {
+        return Pattern.compile(pattern).matcher(text).results().map(each -> each.group(1)).toList();
+    }
+
+    private static List<String> difference(String node) {
+        return HostState.difference(
+                Objects.requireNonNull(BEFORE.get(node)), state(fabric.lab(), node));
+    }
+
+    private static List<String> state(Lab lab, String node) {
+        Exec.must(
+                List.of(
+                        "mkdir",
+                        "-p",
+                        folder + "/" + node + "/system",
+                        folder + "/" + node + "/tmpfiles"),
+                "");
+        return HostState.of(
+                        lab.netns(node),
+                        List.of(
+                                folder.resolve(node),
+                                lab.files().resolve("nodes/" + node + "/cni"),
+                                Path.of("/run/netns", lab.netns(node).name() + "-probe")))
+                .stream()
+                .filter(line -> !line.contains("/cni/results/"))
+                .toList();
+    }
+
+    private static String on(String node, String... arguments) {
+        var words =
+                Stream.concat(
+                                Stream.of(arguments),
+                                Stream.of("--config=" + files(node).resolve("node.conf")))
+                        .toArray(String[]::new);
+        var result = selvedge(node, words);
+        assertThat(result.code()).as(result.err()).isZero();
+        return result.out();
+    }
+
+    /** On a node's host, whose units are in a folder of the test's. */
+    private static Exec.Result selvedge(String node, String... arguments) {
+        var command =
+                new ArrayList<>(
+                        List.of(
+                                "nsenter",
+                                "--net=/run/netns/" + fabric.lab().netns(node).name(),
+                                "unshare",
+                                "--mount",
+                                "--propagation=unchanged",
+                                "sh",
+                                "-ec",
+"""
+mount --make-private "$(findmnt -no TARGET -T /etc)"
+mount --bind $0/system /etc/systemd/system
+mount --bind $0/tmpfiles /etc/tmpfiles.d
+exec "$@"
+""",
+                                folder.resolve(node).toString()));
+        command.addAll(Jvm.of(Selvedge.class.getName(), List.of(arguments)));
+        return Exec.run(command, "");
+    }
+
+    private static void attempt(String where, String line) {
+        Exec.run(fabric.lab().netns(where).command(List.of("sh", "-c", line)), "");
+    }
+
+    private static String address(String node) {
+        return fabric.lab().fabric().member(node).fabricAddress();
+    }
+
+    private static Path files(String node) {
+        return fabric.lab().files().resolve("nodes").resolve(node);
+    }
+}

@@ -1,0 +1,224 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.selvedge.lab.Exec;
+import io.selvedge.lab.kubernetes.KubernetesPrograms;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.snakeyaml.engine.v2.api.Load;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+
+/**
+ * O5, K4: the chart under the real Helm 3 and 4, on a control plane of its own that has no kubelet.
+ */
+class ChartIT {
+    /** Says whether there can be any. */
+    @RegisterExtension static final KubernetesServer KUBERNETES = new KubernetesServer();
+
+    private static final String CHART = Deployment.DEPLOY.toString();
+    private static final Path FABEDGE =
+            Path.of("src/test/resources/io/selvedge/kubernetes/fabedge-values.yaml");
+    private static final String LEAST =
+            "--set=cluster.name=beijing,cluster.connectorNode=cloud1,cluster.connectorPublicAddresses={203.0.113.9}";
+    private static final String RANGES =
+            "--set=cluster.clusterCIDR={10.244.0.0/16},cluster.serviceClusterIPRange={10.96.0.0/16}";
+
+    @ParameterizedTest
+    @ValueSource(strings = {"helm3", "helm4"})
+    void aReleaseComesChangesAndGoes(String program) throws Exception {
+        try (var cluster = ControlPlane.start()) {
+            var at = "--kubeconfig=" + cluster.kubeconfig();
+            assertThat(
+                            must(
+                                    program,
+                                    "install",
+                                    "selvedge",
+                                    CHART,
+                                    at,
+                                    "--create-namespace",
+                                    LEAST,
+                                    RANGES))
+                    .contains("create secret generic authority");
+            assertThat(may(cluster, "list", "secrets", "--namespace=selvedge")).isTrue();
+            assertThat(may(cluster, "list", "secrets", "--all-namespaces")).isFalse();
+            assertThat(may(cluster, "list", "nodes", "--all-namespaces")).isTrue();
+            var first = hash(cluster);
+            for (var framework : List.of("kubeedge", "superedge", "openyurt")) {
+                must(
+                        program,
+                        "upgrade",
+                        "selvedge",
+                        CHART,
+                        at,
+                        LEAST,
+                        RANGES,
+                        "--values=%s/frameworks/%s.yaml".formatted(CHART, framework));
+                assertThat(
+                                cluster.kubectl(
+                                        "get",
+                                        "fabric/beijing",
+                                        "-o",
+                                        "jsonpath={.spec.workloads.edges} {.spec.workloads.arguments}"))
+                        .isEqualTo(
+                                "Pods {\"enable-dns\":\"%1$s\",\"enable-proxy\":\"%1$s\"}"
+                                        .formatted(framework.equals("kubeedge")));
+            }
+            assertThat(hash(cluster)).as("edges alone are rolled").isEqualTo(first);
+            must(
+                    program,
+                    "upgrade",
+                    "selvedge",
+                    CHART,
+                    at,
+                    LEAST,
+                    "--values=%s/frameworks/k3s.yaml".formatted(CHART),
+                    "--set=monitoring.dashboard=true");
+            assertThat(hash(cluster)).isNotEqualTo(first);
+            must(program, "rollback", "selvedge", "1", at);
+            assertThat(hash(cluster)).isEqualTo(first);
+
+            must(program, "uninstall", "selvedge", at);
+            assertThat(workloads(cluster)).containsExactly("daemonset.apps/uninstall");
+            assertThat(
+                            must(
+                                    program,
+                                    "install",
+                                    "selvedge",
+                                    CHART,
+                                    at,
+                                    LEAST,
+                                    "--values=" + FABEDGE))
+                    .contains("have no effect", "cluster.connectorAsMediator", "keepalived");
+            await().untilAsserted(() ->
+                    assertThat(workloads(cluster))
+                            .containsExactly("daemonset.apps/cloud", "fabric.selvedge.io/beijing"));
+            assertThat(
+                            cluster.kubectl(
+                                    "get",
+                                    "fabric/beijing",
+                                    "-o",
+                                    "jsonpath={.spec.cloudCNI} {.spec.podPools[0]} {.spec.clusterCIDRs[1]}"))
+                    .isEqualTo("calico {\"cidr\":\"10.245.0.0/16\",\"maskSize\":26} 10.245.0.0/16");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '"',
+            textBlock =
+                    """
+                    cluster.name=                      | cluster.name is missing: the fabric's name
+                    cluster.nmae=beijing               | 'nmae' not allowed
+                    cluster.clusterCIDR={10.244.0.0}   | /cluster/clusterCIDR/0
+                    cluster.cniType=cilium             | 'flannel', 'calico'
+                    cluster.cniType=calico             | cluster.edgePodCIDR is missing
+                    cluster.role=member                | no tunnels between clusters yet
+                    cluster.connectorPublicPort=45000  | can be 500 alone
+                    cluster.edgeLabels={is-edge=true}  | give those nodes that label
+                    connector.replicas=2               | can be 1 alone
+                    cloudAgent.resources.limits.memory=64Mi | too little for a JVM
+                    """)
+    void whatIsWrongIsNamed(String value, String says) throws Exception {
+        var result = helm("helm4", "template", CHART, LEAST, RANGES, "--set=" + value);
+        assertThat(result.code()).isNotZero();
+        assertThat(result.err()).contains(says);
+    }
+
+    @Test
+    void itsPageAnswersForEveryValueOfFabEdge() throws IOException {
+        var page = Files.readString(Path.of("../../docs/chart.md"));
+        JsonNode values =
+                new ObjectMapper()
+                        .valueToTree(
+                                new Load(LoadSettings.builder().build())
+                                        .loadFromString(Files.readString(FABEDGE)));
+        values.properties()
+                .forEach(part ->
+                        part.getValue()
+                                .fieldNames()
+                                .forEachRemaining(name ->
+                                        assertThat(page)
+                                                .containsAnyOf(
+                                                        "`%s.%s`".formatted(part.getKey(), name),
+                                                        "`%s.*`".formatted(part.getKey()))));
+    }
+
+    @Test
+    void itAsksNoClusterWhileItRendersAndNamesThisBuildsImages() throws IOException {
+        try (var templates = Files.list(Deployment.DEPLOY.resolve("templates"))) {
+            assertThat(templates)
+                    .isNotEmpty()
+                    .allSatisfy(file -> assertThat(file).content().doesNotContain("lookup"));
+        }
+        var version =
+                Files.readString(Deployment.DEPLOY.resolve("Chart.yaml"))
+                        .replaceFirst("(?s).*appVersion: (\\S+).*", "$1");
+        assertThat(Path.of("pom.xml"))
+                .content()
+                .contains("<version>%s</version>".formatted(version));
+    }
+
+    private static List<String> workloads(ControlPlane cluster) throws IOException {
+        return cluster.kubectl("get", "daemonsets,fabrics", "--namespace=selvedge", "-o", "name")
+                .lines()
+                .toList();
+    }
+
+    private static String hash(ControlPlane cluster) throws IOException {
+        return cluster.kubectl(
+                "get",
+                "daemonset/cloud",
+                "--namespace=selvedge",
+                "-o",
+                "jsonpath={.spec.template.metadata.annotations}");
+    }
+
+    private static boolean may(ControlPlane cluster, String verb, String what, String where)
+            throws IOException {
+        try {
+            cluster.kubectl(
+                    "auth",
+                    "can-i",
+                    verb,
+                    what,
+                    where,
+                    "--as=system:serviceaccount:selvedge:cloud");
+            return true;
+        } catch (IOException refused) {
+            assertThat(refused).hasMessage("no");
+            return false;
+        }
+    }
+
+    private static String must(String program, String... arguments) throws Exception {
+        var result = helm(program, arguments);
+        assertThat(result.code()).as(result.err()).isZero();
+        assertThat(result.err()).doesNotContain("unknown field");
+        return result.out();
+    }
+
+    private static Exec.Result helm(String program, String... arguments) throws Exception {
+        var command =
+                new ArrayList<>(
+                        List.of(
+                                KubernetesPrograms.find(Path.of("../.."), program).path(program),
+                                "--namespace=selvedge"));
+        command.addAll(List.of(arguments));
+        return Exec.run(command, "");
+    }
+}

@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.snakeyaml.engine.v2.api.Load;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+
+/**
+ * O8: the CRDs take every object that those of the former release took. A field may come, and a
+ * limit may widen; nothing else. {@code -Dcrds.release=FOLDER} writes down those of a release.
+ */
+class ReleasedCrdsTest {
+    private static final Path RELEASED = Path.of("../../deploy/validation/released-crds.txt");
+    private static final Set<String> NO_LIMITS =
+            Set.of("description", "properties", "items", "additionalProperties", "default");
+
+    @Test
+    void nothingIsNarrowerThanItWas() throws IOException {
+        var release = System.getProperty("crds.release");
+        if (release != null) {
+            Files.write(
+                    RELEASED,
+                    limits(Path.of(release)).entrySet().stream()
+                            .map(each -> each.getKey() + " " + String.join(" ", each.getValue()))
+                            .toList());
+        }
+        var now = limits(Deployment.DEPLOY.resolve("crds"));
+        assertThat(Files.readAllLines(RELEASED))
+                .hasSizeGreaterThan(50)
+                .allSatisfy(line -> {
+                    var words = List.of(line.split(" ", -1));
+                    assertThat(now).containsKey(words.getFirst());
+                    assertThat(now.get(words.getFirst()))
+                            .as(line)
+                            .allMatch(limit ->
+                                    words.stream().anyMatch(was -> isNoNarrower(limit, was)));
+                });
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "maxItems=9,maxItems=8,true",
+        "maxItems=7,maxItems=8,false",
+        "minimum=0,minimum=1,true",
+        "minimum=2,minimum=1,false",
+        "enum=a|b,enum=a,true",
+        "enum=a,enum=a|b,false",
+        "required=b,required=a,false",
+        "maxItems=9,maxLength=8,false"
+    })
+    void onlyWiderIsAllowed(String limit, String was, boolean allowed) {
+        assertThat(isNoNarrower(limit, was)).isEqualTo(allowed);
+    }
+
+    private static boolean isNoNarrower(String limit, String was) {
+        var now = limit.split("=", 2);
+        var then = was.split("=", 2);
+        if (!now[0].equals(then[0])) {
+            return false;
+        }
+        if (now[0].matches("(max|min).*")) {
+            return (Long.parseLong(now[1]) - Long.parseLong(then[1]))
+                            * (now[0].startsWith("max") ? 1 : -1)
+                    >= 0;
+        }
+        return now[0].equals("enum")
+                ? Set.of(now[1].split("\\|", -1)).containsAll(List.of(then[1].split("\\|", -1)))
+                : limit.equals(was);
+    }
+
+    /** By the path of a field. */
+    private static SortedMap<String, List<String>> limits(Path folder) throws IOException {
+        var limits = new TreeMap<String, List<String>>();
+        try (var files = Files.list(folder)) {
+            for (var file : files.toList()) {
+                JsonNode crd =
+                        new ObjectMapper()
+                                .valueToTree(
+                                        new Load(LoadSettings.builder().build())
+                                                .loadFromString(Files.readString(file)));
+                for (var version : crd.at("/spec/versions")) {
+                    gather(
+                            crd.at("/spec/names/plural").asText()
+                                    + "/"
+                                    + version.path("name").asText(),
+                            version.at("/schema/openAPIV3Schema"),
+                            limits);
+                }
+            }
+        }
+        return limits;
+    }
+
+    private static void gather(String path, JsonNode schema, Map<String, List<String>> limits) {
+        var own = new ArrayList<String>();
+        for (var each : schema.properties()) {
+            var value = each.getValue();
+            switch (each.getKey()) {
+                case "required" -> value.forEach(name -> own.add("required=" + name.asText()));
+                case "x-kubernetes-validations" ->
+                        value.forEach(rule ->
+                                own.add(
+                                        "rule=%08x"
+                                                .formatted(
+                                                        rule.path("rule")
+                                                                .asText()
+                                                                .replaceAll("\\s", "")
+                                                                .hashCode())));
+                case "enum" ->
+                        own.add(
+                                "enum="
+                                        + value.valueStream()
+                                                .map(JsonNode::asText)
+                                                .collect(Collectors.joining("|")));
+                default -> {
+                    if (!NO_LIMITS.contains(each.getKey())) {
+                        own.add(
+                                each.getKey()
+                                        + "="
+                                        + value.toString().replace(" ", "_").replace("\"", ""));
+                    }
+                }
+            }
+        }
+        limits.put(path, own);
+        schema.path("properties")
+                .properties()
+                .forEach(field -> gather(path + "." + field.getKey(), field.getValue(), limits));
+        for (var within : List.of("items", "additionalProperties")) {
+            if (schema.path(within).isObject()) {
+                gather(path + "[]", schema.path(within), limits);
+            }
+        }
+    }
+}

@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.lab;
+
+import io.selvedge.actors.intent.IntentAssembly;
+import io.selvedge.command.ExitCode;
+import io.selvedge.command.OutputOption;
+import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.Intent;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/**
+ * Installs Selvedge in a lab that has kubelets, as an operator does: by the commands of the README.
+ */
+public final class ChartInstall {
+    /** Of the fabric beijing, with the connector cloud1. */
+    public static final String COMMANDS =
+            """
+            selvedge enrol root --to root
+            selvedge enrol authority --fabric beijing --root root --to authority
+            kubectl label node cloud1 node-role.kubernetes.io/connector=
+            helm install selvedge deploy/chart --namespace selvedge --create-namespace --values values.yaml
+            kubectl --namespace selvedge create secret generic authority --from-file=authority
+            """;
+
+    private final LabPaths paths;
+    private final Lab lab;
+    private final Path folder;
+
+    ChartInstall(LabPaths paths, Lab lab) {
+        this.paths = paths;
+        this.lab = lab;
+        this.folder = paths.root().resolve("workstation");
+    }
+
+    /** Returns once the last command has; no pod need run yet. */
+    void run(Progress progress) throws IOException {
+        var fabric = FolderEnroller.intent(paths).fabric();
+        var connector = lab.fabric().authority();
+        furnish();
+        Files.writeString(
+                folder.resolve("values.yaml"),
+                OutputOption.json(Map.of("cluster", values(fabric))));
+        var kubernetes = LabKubernetes.of(paths, lab.fabric());
+        kubernetes.must("label", "node", connector, IntentAssembly.CONNECTOR_LABEL + "-");
+        for (var command :
+                COMMANDS.replace("beijing", fabric.cluster())
+                        .replace("cloud1", connector)
+                        .lines()
+                        .toList()) {
+            progress.print(command);
+            Exec.must(shell(command), "");
+        }
+        kubernetes.apply(
+                paths, kind -> !kind.equals("Fabric") && LabKubernetes.OURS.contains(kind));
+    }
+
+    /** Nodes have their fabric addresses in the order in which they joined. */
+    void learnAddresses() {
+        var fabric = lab.fabric();
+        for (var member : lab.fabric().members().values()) {
+            var status = lab.status(member.name());
+            if (status != null) {
+                fabric =
+                        fabric.with(
+                                new Fabric.Member(
+                                        member.name(),
+                                        member.roles(),
+                                        member.site(),
+                                        status.fabricAddress(),
+                                        member.communities()));
+            }
+        }
+        fabric.write(paths.fabric());
+    }
+
+    List<String> shell(String line) {
+        if (!LabKubelets.areIn(paths)) {
+            throw new LabException(
+                    ExitCode.NOT_FOUND,
+                    "Helm has installed nothing here: 'selvedge lab up --kubelet' builds a lab where it has");
+        }
+        return paths.netns(lab.fabric().authority())
+                .enter(
+                        List.of(
+                                "env",
+                                "--chdir=" + folder,
+                                "PATH=%s:%s"
+                                        .formatted(folder.resolve("bin"), System.getenv("PATH")),
+                                "KUBECONFIG=" + paths.kubernetes().resolve("admin.kubeconfig"),
+                                "bash",
+                                "-c",
+                                line));
+    }
+
+    private void furnish() throws IOException {
+        var checkout = LabKubernetes.checkout().toRealPath();
+        var programs = LabKubernetes.programs("helm3", "helm4");
+        var bin = Files.createDirectories(folder.resolve("bin"));
+        Files.createSymbolicLink(folder.resolve("deploy"), checkout.resolve("deploy"));
+        Files.createSymbolicLink(bin.resolve("selvedge"), checkout.resolve("selvedge"));
+        Files.createSymbolicLink(
+                bin.resolve("kubectl-selvedge"), checkout.resolve("deploy/kubectl-selvedge"));
+        for (var each :
+                Map.of("kubectl", "kubectl", "helm", "helm4", "helm3", "helm3").entrySet()) {
+            Files.createSymbolicLink(
+                    bin.resolve(each.getKey()), Path.of(programs.path(each.getValue())));
+        }
+    }
+
+    private Map<String, Object> values(Intent.FabricIntent fabric) {
+        var connector = lab.fabric().authority();
+        var values = new LinkedHashMap<String, Object>();
+        values.put("name", fabric.cluster());
+        values.put("connectorNode", connector);
+        values.put(
+                "connectorPublicAddresses",
+                texts(fabric.connectors().getOrDefault(connector, List.of())));
+        values.put("clusterCIDR", texts(fabric.clusterCidrs()));
+        values.put("serviceClusterIPRange", texts(fabric.serviceCidrs()));
+        values.put("fabricCIDR", lab.fabric().guarded().getLast().toString());
+        values.put("apiServer", "127.0.0.1:" + LabKubernetes.PORT);
+        for (var pool : fabric.podPools()) {
+            var family = pool.cidr().isV6() ? "6" : "";
+            values.put("edgePodCIDR" + family, pool.cidr().toString());
+            values.put("edgeCIDRMaskSize" + family, pool.maskSize());
+        }
+        var cloud = fabric.cloud();
+        if (cloud != null && cloud.cni() != CloudNetwork.Cni.SELVEDGE) {
+            values.put("cniType", cloud.cni().name().toLowerCase(Locale.ROOT));
+        }
+        return values;
+    }
+
+    private static List<String> texts(Collection<?> values) {
+        return values.stream().map(Object::toString).toList();
+    }
+}

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.sim.check;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.sim.net.LinkFaults;
+import io.selvedge.sim.scenario.Act;
+import io.selvedge.sim.scenario.Member;
+import io.selvedge.sim.scenario.Scenario;
+import io.selvedge.sim.scenario.SitePlace;
+import io.selvedge.sim.world.Code;
+import io.selvedge.sim.world.Director;
+import io.selvedge.sim.world.Trace;
+import io.selvedge.sim.world.Verdict;
+import io.selvedge.sim.world.World;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+
+/** O8: fifty edges and their connector are replaced one at a time, and no ping is lost. */
+class RollSimulation {
+    private static final int EDGES = 50;
+    private static final int OF_A_COMMUNITY = 5;
+    private static final long BEGIN = 60_000;
+    private static final long PING_MILLIS = 50;
+    private static final long AWAY_MILLIS = 3_000;
+
+    private final World world = new World(scenario(), Code.SHIPPED, new Trace(0));
+    private final Passage passage = new Passage(world);
+    private long now = BEGIN;
+    private int pings;
+
+    @Test
+    void noPingIsLost() {
+        long began = System.nanoTime();
+        new Director(world).begin();
+        runUntil(now);
+        for (int node = EDGES; node >= 0; node--) {
+
+            ping(node, AWAY_MILLIS);
+            assertThat(world.nodes().get(node).process()).isNull();
+            ping(node, AWAY_MILLIS);
+        }
+        System.out.printf(
+                "FIGURE %d simulated edges rolled: 0 of %d pings lost, in %d s of their time and %d s of ours%n",
+                EDGES, pings, (now - BEGIN) / 1_000, (System.nanoTime() - began) / 1_000_000_000);
+    }
+
+    private void ping(int node, long millis) {
+        for (long until = now + millis; now < until; now += PING_MILLIS) {
+            runUntil(now);
+            for (int peer = 0; peer <= EDGES; peer++) {
+                if (peer != node && (peer == 0 || node == 0 || world.cloud().share(node, peer))) {
+                    assertThat(List.of(send(node, peer), send(peer, node)))
+                            .as("between %d and %d at %d", node, peer, now)
+                            .allMatch(Verdict.Delivered.class::isInstance);
+                    pings++;
+                }
+            }
+        }
+    }
+
+    private Verdict send(int from, int to) {
+        return world.packets().send(from, passage.packet(from, to));
+    }
+
+    private void runUntil(long millis) {
+        while (world.step(millis)) {
+            // the world goes on
+        }
+    }
+
+    /** Sites of two behind NAT, so that a Community has direct paths and relayed ones. */
+    private static Scenario scenario() {
+        var sites = new ArrayList<>(List.of(new SitePlace(0, false)));
+        var members = new ArrayList<>(List.of(new Member(0, true, 0)));
+        var communities = new ArrayList<SortedSet<Integer>>();
+        for (int edge = 0; edge < EDGES; edge++) {
+            if (edge % 2 == 0) {
+                sites.add(new SitePlace(60_000, true));
+            }
+            if (edge % OF_A_COMMUNITY == 0) {
+                communities.add(new TreeSet<>());
+            }
+            communities.getLast().add(members.size());
+            members.add(new Member(sites.size() - 1, false, 100L * edge));
+        }
+        var acts = new ArrayList<Act>();
+        for (int node = 0; node <= EDGES; node++) {
+            long turn = BEGIN + 2 * AWAY_MILLIS * (EDGES - node);
+            acts.addAll(
+                    List.of(
+                            new Act.Crash(turn, node, 1, false),
+                            new Act.Start(turn + AWAY_MILLIS, node)));
+        }
+        return new Scenario(1, sites, members, communities, LinkFaults.NONE, acts, 0, 0);
+    }
+}
