@@ -3,14 +3,15 @@
 cluster:
   # The fabric's name, as given to 'selvedge enrol authority'. Members of Communities are NAME.NODE.
   name: ""
-  # The Node on which edges' tunnels end. It has the label node-role.kubernetes.io/connector, and keeps the authority.
+  # The Node on which edges' tunnels end. It has the label node-role.kubernetes.io/connector, and keeps the authority:
+  # another can be named only with its files, from a backup.
   connectorNode: ""
   # By which edges reach it on UDP 500 and 4500 and TCP 7949: addresses, or host names.
   connectorPublicAddresses: []
   # Where pods are, and Services.
   clusterCIDR: []
   serviceClusterIPRange: []
-  # flannel or calico, where that attaches the cloud's pods; "" where Selvedge attaches all. It cannot be changed.
+  # flannel or calico, where that attaches the cloud's pods; "" where Selvedge attaches all. Once set, it stays.
   cniType: ""
   # Where edges have their pod CIDRs from, unless their Nodes name one. Calico needs it.
   edgePodCIDR: ""
@@ -59,6 +60,12 @@ operator:
   autoKeepIPPools: true
   # Days after which certificates end; 0 for never. They are renewed over the fabric, and no tunnel rests on them.
   certValidityPeriod: 0
+
+uninstall:
+  # Whether 'helm uninstall' leaves all hosts as they were; else tunnels and keys stay.
+  hosts: true
+  # Whether the connector's own files go too: the authority, its audit, and its keys. Else another install goes on with them.
+  authority: false
 
 # Policies by which the API server refuses prefixes that overlap, and kubelets that annotate their own Nodes.
 admission: true

@@ -5,6 +5,7 @@
 {{- end }}
 
 {{- define "selvedge.edgeImage" }}{{ include "selvedge.image" (list . "selvedge-edge" .Values.agent.image) }}{{ end }}
+{{- define "selvedge.cloudImage" }}{{ include "selvedge.image" (list . "selvedge-cloud" .Values.connector.image) }}{{ end }}
 {{- define "selvedge.strongswanImage" }}{{ include "selvedge.image" (list . "selvedge-strongswan" .Values.strongswan.image) }}{{ end }}
 
 {{/* The DaemonSet that all pods are made of, as YAML. */}}

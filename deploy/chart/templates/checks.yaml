@@ -29,7 +29,19 @@
 {{- if gt (int (.Values.connector.replicas | default 1)) 1 }}
 {{- $wrong = append $wrong "connector.replicas can be 1 alone, for a second connector would not take over yet: leave it out" }}
 {{- end }}
-{{- if and .Values.cloudAgent.resources.limits (regexMatch "^[0-9]{1,2}Mi$|^1[0-9]{2}Mi$" (toString .Values.cloudAgent.resources.limits.memory)) }}
-{{- $wrong = append $wrong "cloudAgent.resources.limits.memory is too little for a JVM that holds all records: give it 384Mi, or no limit" }}
+{{- range $name := list "clusterCIDR" "serviceClusterIPRange" "edgePodCIDR" "edgePodCIDR6" "fabricCIDR" }}
+{{- range toStrings (get $cluster $name) | compact }}{{ if not (regexMatch "^[0-9a-fA-F.:]+/[0-9]+$" .) }}
+{{- $wrong = append $wrong (printf "cluster.%s has '%s', which is no prefix: write it as 10.244.0.0/16" $name .) }}
+{{- end }}{{ end }}
 {{- end }}
+{{- range $part := list "agent" "cloudAgent" "connector" }}
+{{- if regexMatch "^1?[0-9]{1,2}Mi?$" (dig "resources" "limits" "memory" "" (get $.Values $part) | toString) }}
+{{- $wrong = append $wrong (printf "%s.resources.limits.memory is too little for a JVM: give it twice its request, or no limit" $part) }}
+{{- end }}
+{{- end }}
+{{- range $part := list "agent" "connector" "strongswan" }}{{ with (get $.Values $part).image }}
+{{- if or (regexMatch "(^|/)fabedge/" (.repository | default "")) (has (.tag | default "") (list "5.9.1" "5.9.9" "v1.0.0")) }}
+{{- $wrong = append $wrong (printf "%s.image names an image of FabEdge's: leave it out, and set image.registry" $part) }}
+{{- end }}
+{{- end }}{{ end }}
 {{- with $wrong }}{{ fail (printf "\n  - %s" (join "\n  - " .)) }}{{ end }}

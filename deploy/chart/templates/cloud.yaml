@@ -2,7 +2,7 @@
 {{- $pod := $set.spec.template.spec }}
 {{- $node := first $pod.containers }}
 {{- $_ := set (first $pod.initContainers) "image" (include "selvedge.strongswanImage" .) }}
-{{- $_ = set $node "image" (include "selvedge.image" (list . "selvedge-cloud" .Values.connector.image)) }}
+{{- $_ = set $node "image" (include "selvedge.cloudImage" .) }}
 {{- $_ = set $node "resources" .Values.connector.resources }}
 
 {{- /* By its name: beside FabEdge, whose connector has the same label, two would want the same ports. */}}

@@ -1,6 +1,7 @@
 {{- /*
-After 'helm uninstall' a pod on each node takes Selvedge from its host, and is Ready then. It outlives the release, so a
-node that is cut off does so when its kubelet is back. Its port keeps it from a node whose agent is still there.
+After 'helm uninstall' a pod on each node, whatever its labels are by then, takes Selvedge from its host, and is Ready then.
+It outlives the release, so a node that is cut off does so when its kubelet is back.
+Its port keeps it from a node whose agent is still there.
 */}}
 {{- $set := include "selvedge.daemonSet" . | fromYaml }}
 {{- $pod := $set.spec.template.spec }}
@@ -11,15 +12,15 @@ node that is cut off does so when its kubelet is back. Its port keeps it from a 
 {{- $done := dict "name" "done" "image" $image "imagePullPolicy" "IfNotPresent" "ports" $node.ports
   "command" (list "bash" "-c" "trap exit TERM; sleep infinity & wait")
   "securityContext" (dict "readOnlyRootFilesystem" true "allowPrivilegeEscalation" false "capabilities" (dict "drop" (list "ALL"))) }}
-{{- $terms := list }}
-{{- range list "edge" "cloud-agent" "connector" "selvedge-authority" }}
-{{- $terms = append $terms (dict "matchExpressions" (list (dict "key" (print "node-role.kubernetes.io/" .) "operator" "Exists"))) }}
-{{- end }}
-{{- $_ := set $pod.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution "nodeSelectorTerms" $terms }}
+{{- $installed := dict "configMapKeyRef" (dict "name" "installed" "key" "release" "optional" true) }}
+{{- $_ := set $leave "env" (list (dict "name" "SELVEDGE_INSTALLED" "valueFrom" $installed) (dict "name" "SELVEDGE_PURGE" "value" (ternary "yes" "" .Values.uninstall.authority))) }}
+{{- $_ = unset $pod "affinity" }}
+{{- $_ = set $pod "nodeSelector" (dict "kubernetes.io/os" "linux") }}
 {{- $_ = set $pod "initContainers" (list $leave) }}
 {{- $_ = set $pod "containers" (list $done) }}
 {{- $_ = set $pod "automountServiceAccountToken" false }}
 {{- $_ = unset $pod "serviceAccountName" }}
+{{- if .Values.uninstall.hosts }}
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
@@ -31,6 +32,13 @@ spec:
   template:
     metadata: { labels: {{ toJson $labels }} }
     spec: {{- toYaml $pod | nindent 6 }}
+---
+# While this is there those pods do nothing, whoever has made them.
+apiVersion: v1
+kind: ConfigMap
+metadata: { name: installed, namespace: selvedge }
+data: { release: {{ quote .Release.Name }} }
+{{- end }}
 ---
 # One that a former release left would undo this one: Helm deletes it for this namesake, which runs nowhere and goes too.
 apiVersion: apps/v1

@@ -3,6 +3,7 @@
 package io.selvedge.acceptance;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.cli.Selvedge;
@@ -82,6 +83,7 @@ class HelmIT {
         thePluginAnswers();
         aRollLosesNothing();
         anEdgeNeedsNothingOfMetaServer();
+        theConnectorLosesItsDisk();
         anEdgeComesFromFabEdgeAndGoesBack();
         uninstallLeavesHostsAsTheyWere();
     }
@@ -130,7 +132,9 @@ class HelmIT {
     }
 
     private void nodesHaveNoMoreThanTheyNeed() throws IOException {
-        assertThat(sh("kubectl -n selvedge get secrets -o name")).doesNotContain("authority");
+        sh(ChartInstall.COMMANDS.lines().toList().getLast()); // It is gone, or this would fail.
+        await().atMost(PATIENCE)
+                .until(() -> !sh("kubectl -n selvedge get secrets -o name").contains("authority"));
         for (var node : List.of("cloud1", "edge1")) {
             assertThat(Exec.must(lab().netns(node).command(List.of("nft", "list", "ruleset")), ""))
                     .as("for the host's own, older nft")
@@ -184,6 +188,11 @@ class HelmIT {
         var tunnels = tunnels();
         try (var toEdge = ping("edge1", "edge2");
                 var toCloud = ping("edge2", "cloud1")) {
+            assertThat(
+                            sh(
+                                    UPGRADE
+                                            + "--set connector.image.repository=localhost/selvedge-edge 2>&1 || true"))
+                    .contains("UPGRADE FAILED", "try-images");
             sh(UPGRADE + "--set agent.image.repository=localhost/selvedge-strongswan");
             await().atMost(PATIENCE)
                     .untilAsserted(() ->
@@ -194,7 +203,7 @@ class HelmIT {
                                             "Read-only file system"));
             assertThat(sh("kubectl selvedge images"))
                     .containsPattern("edge2 .* localhost/selvedge-edge:");
-            sh("helm rollback selvedge -n selvedge && kubectl selvedge rollout");
+            sh("helm rollback selvedge 1 -n selvedge && kubectl selvedge rollout");
             progress.print("a broken image has stopped at the first edge, and is taken back");
 
             var began = Instant.now();
@@ -278,7 +287,27 @@ class HelmIT {
         }
     }
 
+    private void theConnectorLosesItsDisk() {
+        sh("kubectl selvedge backup beijing.tar");
+        on(
+                "cloud1",
+                "daemon=$(cat /var/lib/selvedge/node/charon/charon.pid); rm -rf /var/lib/selvedge/* /etc/selvedge/*; kill -KILL $daemon");
+        lab().process("cloud1").kill();
+        await().atMost(PATIENCE)
+                .until(() ->
+                        sh("kubectl -n selvedge logs daemonset/cloud 2>&1 || true")
+                                .contains("from a backup"));
+        sh("kubectl selvedge restore beijing.tar");
+        awaitCarrying("cloud1", "edge1", "edge2");
+        await().atMost(PATIENCE)
+                .until(() ->
+                        sh("kubectl selvedge history edge1 edge2 2>&1 || true")
+                                .contains("established"));
+    }
+
     private void anEdgeComesFromFabEdgeAndGoesBack() {
+        assertThatThrownBy(() -> migrate("take", "edge1", "--back"))
+                .hasMessageContaining("never FabEdge's");
         assertThat(migrate("inspect"))
                 .containsPattern("edge3 +fabedge +10.244.3.0/24 +beijing.connector +differs")
                 .contains("edge3: it loses tianjin.edge1", "the connector loses tianjin.connector");
@@ -309,14 +338,22 @@ class HelmIT {
     private void uninstallLeavesHostsAsTheyWere() {
         assertThat(ClearTextCounters.total(lab().counters().read())).isZero();
         lab().cut(Cut.of("edge2", null));
-        sh("helm uninstall selvedge -n selvedge");
-        List.of("cloud1", "edge1", "edge3").forEach(this::awaitAsBefore);
+        sh(
+                "kubectl label node edge1 node-role.kubernetes.io/edge- && helm uninstall selvedge -n selvedge");
+        List.of("edge1", "edge3").forEach(this::awaitAsBefore);
         assertThat(state("edge2"))
                 .as("it has yet to hear of it")
                 .contains("nft: table inet selvedge");
         lab().healAll();
         awaitAsBefore("edge2");
         sh("kubectl -n selvedge rollout status daemonset/uninstall --timeout=2m");
+        assertThat(
+                        HostState.difference(
+                                Objects.requireNonNull(before.get("cloud1")), state("cloud1")))
+                .anyMatch(line -> line.endsWith("authority/authority.key"))
+                .allMatch(line -> line.matches("\\+ file: .*/(etc|lib)/selvedge.*"));
+        sh("kubectl -n selvedge set env daemonset/uninstall --containers=leave SELVEDGE_PURGE=yes");
+        awaitAsBefore("cloud1");
     }
 
     private void awaitAsBefore(String node) {
@@ -365,6 +402,7 @@ class HelmIT {
                         "nsenter",
                         "--mount",
                         "--net",
+                        "--pid",
                         "--target=" + kubelet(node),
                         "bash",
                         "-c",

@@ -61,6 +61,7 @@ class ChartIT {
                 must(
                         program,
                         "upgrade",
+                        "--no-hooks",
                         "selvedge",
                         CHART,
                         at,
@@ -81,6 +82,7 @@ class ChartIT {
             must(
                     program,
                     "upgrade",
+                    "--no-hooks",
                     "selvedge",
                     CHART,
                     at,
@@ -124,13 +126,17 @@ class ChartIT {
                     """
                     cluster.name=                      | cluster.name is missing: the fabric's name
                     cluster.nmae=beijing               | 'nmae' not allowed
-                    cluster.clusterCIDR={10.244.0.0}   | /cluster/clusterCIDR/0
+                    cluster.clusterCIDR={10.244.0.0}   | which is no prefix
                     cluster.cniType=cilium             | 'flannel', 'calico'
                     cluster.cniType=calico             | cluster.edgePodCIDR is missing
                     cluster.role=member                | no tunnels between clusters yet
                     cluster.connectorPublicPort=45000  | can be 500 alone
                     cluster.edgeLabels={is-edge=true}  | give those nodes that label
                     connector.replicas=2               | can be 1 alone
+                    cluster.fabricCIDR=100.71/16a      | which is no prefix
+                    image.tag=20260101                 | want string
+                    strongswan.image.tag=5.9.9         | an image of FabEdge's
+                    agent.resources.limits.memory=64M  | too little for a JVM
                     cloudAgent.resources.limits.memory=64Mi | too little for a JVM
                     """)
     void whatIsWrongIsNamed(String value, String says) throws Exception {

@@ -138,6 +138,7 @@ final class PlayedNodes implements Operator.Host {
     @Override
     public Welcome welcome(List<String> edges) {
         return new Welcome(
+                "00",
                 "entrance",
                 "selvedge.io/beijing",
                 edges.stream()

@@ -1,4 +1,5 @@
-# Every value of FabEdge's chart 1.0.0, as a host cluster beside Calico might have set them.
+# Every value of FabEdge's chart 1.0.0, as a host cluster beside Calico might have set them; its images and
+# its limit of memory are refused.
 cluster:
   name: beijing
   role: host
@@ -33,7 +34,7 @@ operator:
   resources: {}
 connector: { replicas: 1, syncPeriod: 1m, logLevel: 3, strategy: { type: Recreate }, resources: {} }
 keepalived: { create: true, vip: 10.0.0.9, interface: eth0, routerID: 51 }
-strongswan: { image: { tag: next } }
+strongswan: { image: {} }
 agent:
   args: { LOG_LEVEL: "3", MASQ_OUTGOING: "true", ENABLE_PROXY: "false", ENABLE_DNS: "false" }
   resources: {}

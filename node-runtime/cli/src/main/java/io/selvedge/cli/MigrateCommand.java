@@ -147,7 +147,7 @@ final class MigrateCommand extends CommandGroup {
             if (System.nanoTime() - deadline > 0) {
                 throw new CommandException(
                         ExitCode.FAILED,
-                        "%s still waits for %s; it goes on by itself".formatted(node, awaited));
+                        "%s still waits for %s; the same again goes on".formatted(node, awaited));
             }
             if (!awaited.equals(said)) {
                 DoneAndNext.print(spec.commandLine().getErr(), "waiting for " + awaited);

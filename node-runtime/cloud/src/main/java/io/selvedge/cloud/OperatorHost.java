@@ -59,7 +59,7 @@ record OperatorHost(
         var audience = TokenSettings.audience(own.subject().cluster());
         var hosts = Inviting.hosts(own.grant().name(), Objects.requireNonNull(wanted()));
         if (tokens == null || hosts.isEmpty()) {
-            return new Welcome("", audience, Map.of());
+            return new Welcome(own.root().hex(), "", audience, Map.of());
         }
         int port = tokens.port();
         var inviting =
@@ -70,7 +70,7 @@ record OperatorHost(
         var invitations = new TreeMap<String, String>();
         inviting.keepInvited(edges, Instant.now())
                 .forEach(each -> invitations.put(each.node(), each.token()));
-        return new Welcome(inviting.entrance().text(), audience, invitations);
+        return new Welcome(own.root().hex(), inviting.entrance().text(), audience, invitations);
     }
 
     @Override

@@ -52,11 +52,15 @@ final class UninstallCommand implements Callable<Integer> {
         var former = Installation.fabEdge(settings);
         var next = new ArrayList<String>();
         try (var _ = node.take()) {
-            boolean back = toFabEdge && former.isAdopted();
-            Installation.remove(settings, back);
+            if (toFabEdge && !former.isAdopted() && !former.isAttaching()) {
+                throw new CommandException(
+                        ExitCode.REFUSED,
+                        "this host was not adopted from FabEdge, and nothing was changed");
+            }
+            Installation.remove(settings, toFabEdge);
             new Units(Path.of("/")).remove();
             next.add(
-                    back
+                    toFabEdge
                             ? "its pods run on, and FabEdge's agent can start"
                             : "restart its pods, once another network plugin is there");
             if (purge) {

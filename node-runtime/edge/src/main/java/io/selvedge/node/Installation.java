@@ -119,7 +119,7 @@ public final class Installation {
                         FloodBrake.TABLE)) {
             host.attempt(Map.of(), "", List.of("nft", "delete table " + table));
         }
-        if (toFabEdge) {
+        if (toFabEdge && fabEdge(settings).isAdopted()) {
             fabEdge(settings).giveBack();
         }
         delete(settings.cniIpamDir().resolve(NodeDefaults.NETWORK));

@@ -44,7 +44,9 @@ public enum ManagedKind {
         return switch (this) {
             case POD -> PodTemplates.PLACEMENT;
             case DAEMON_SET -> NAME + "=selvedge";
-            case CONFIG_MAP, SECRET, IP_POOL -> MANAGED_BY + "=" + MANAGER;
+            case SECRET ->
+                    "owner!=helm"; // Its own, and one that people have made for the connector.
+            case CONFIG_MAP, IP_POOL -> MANAGED_BY + "=" + MANAGER;
         };
     }
 

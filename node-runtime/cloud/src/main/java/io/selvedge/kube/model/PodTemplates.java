@@ -40,8 +40,8 @@ final class PodTemplates {
     private PodTemplates() {}
 
     /** That of edges or cloud agents, which join by the token that their kubelet gives them. */
-    static ObjectNode withToken(String component, Workloads workloads, String audience) {
-        var pod = agent(component, workloads);
+    static ObjectNode withToken(String component, Workloads workloads, Welcome welcome) {
+        var pod = under(welcome, agent(component, workloads));
         var roles =
                 pod.withObject(AFFINITY)
                         .putArray("nodeSelectorTerms")
@@ -68,18 +68,18 @@ final class PodTemplates {
                 .addObject()
                 .putObject("serviceAccountToken")
                 .put("path", "token")
-                .put("audience", audience);
+                .put("audience", welcome.audience());
         return ObjectDiff.hashed(pod);
     }
 
     /**
      * That of one edge. Unless it has yet to join, it names nothing that an API would have to give.
      */
-    static ObjectNode ofBareEdge(NodeFacts node, Workloads workloads, boolean invited) {
-        var pod = agent(EDGE, workloads);
+    static ObjectNode ofBareEdge(NodeFacts node, Workloads workloads, Welcome welcome) {
+        var pod = under(welcome, agent(EDGE, workloads));
         pod.withObject("/metadata/labels").put(PLACEMENT, "Pods");
         pod.withObject("/spec").put("nodeName", node.name()).remove("affinity");
-        if (invited) {
+        if (welcome.invitations().containsKey(node.name())) {
             variable(pod, "secretKeyRef", invitationOf(node), INVITATION);
         }
         return ObjectDiff.hashed(pod);
@@ -147,6 +147,15 @@ final class PodTemplates {
                 .put("name", name)
                 .put("key", key)
                 .put("optional", true);
+    }
+
+    /** So that a host with the keys of another fabric says so. */
+    private static ObjectNode under(Welcome welcome, ObjectNode pod) {
+        pod.withArray(CONTAINER + "/env")
+                .addObject()
+                .put("name", "SELVEDGE_ROOT")
+                .put("value", welcome.root());
+        return pod;
     }
 
     static ObjectNode agent(String component, Workloads workloads) {

@@ -26,6 +26,9 @@ final class WorkloadKeeper {
      */
     private static final String STATE = "operator";
 
+    /** The Secret of which a connector begins a fabric. */
+    private static final String AUTHORITY = "authority";
+
     private static final int NOTES_MAX = 20;
 
     /** So many are made in a round, which holds them all. */
@@ -61,12 +64,18 @@ final class WorkloadKeeper {
     }
 
     private void want(String component) {
-        templates.put(component, PodTemplates.withToken(component, workloads, welcome.audience()));
+        templates.put(component, PodTemplates.withToken(component, workloads, welcome));
     }
 
     OperatorRound round(Function<String, AgentRoll.Word> word) {
         var sets = ObjectDiff.between(ManagedKind.DAEMON_SET, live, daemonSets());
         var writes = new ArrayList<>(ObjectDiff.between(ManagedKind.SECRET, live, invitations()));
+        var handed = live.get(ManagedKind.SECRET, AUTHORITY);
+        if (isOwn(handed)) {
+            writes.add(
+                    new ApiWrite.Delete(
+                            ManagedKind.SECRET, AUTHORITY, handed.at("/metadata/uid").asText()));
+        }
         var state = live.get(ManagedKind.CONFIG_MAP, STATE).path("data");
         var turn = new AgentRoll.Turn(state.path("node").asText(), state.path("pod").asText());
         // A pod that is deleted before would come again as it was.
@@ -99,6 +108,14 @@ final class WorkloadKeeper {
             writes.addAll(missingPods());
         }
         return new OperatorRound(writes, move.waits());
+    }
+
+    /**
+     * Whether a Secret is of this fabric's authority, which the connector has: so it is not needed.
+     */
+    private boolean isOwn(JsonNode secret) {
+        var root = Base64.getDecoder().decode(secret.path("data").path("root.pub").asText());
+        return new String(root, StandardCharsets.UTF_8).strip().equals(welcome.root());
     }
 
     /** Helm changes its DaemonSet before the Fabric, and connectors are to come last. */
@@ -152,6 +169,11 @@ final class WorkloadKeeper {
         } else {
             maps.add(facts.owned(ManagedKind.CONFIG_MAP.named(PodTemplates.ENTRANCE)));
             maps.getLast().putObject("data").put(PodTemplates.ENTRANCE, welcome.entrance());
+        }
+        var handed = live.get(ManagedKind.SECRET, AUTHORITY);
+        if (!handed.isMissingNode() && !isOwn(handed)) {
+            notes.add(
+                    "the Secret 'authority' is not used, for the connector has another authority from before: delete it; to begin anew, uninstall with uninstall.authority=true");
         }
         notes.addAll(AgentArguments.ignored("all edges", workloads.arguments()));
         facts.nodes().values().stream()
@@ -218,7 +240,6 @@ final class WorkloadKeeper {
     }
 
     private ObjectNode templateOf(NodeFacts edge) {
-        return PodTemplates.ofBareEdge(
-                edge, workloads, welcome.invitations().containsKey(edge.name()));
+        return PodTemplates.ofBareEdge(edge, workloads, welcome);
     }
 }

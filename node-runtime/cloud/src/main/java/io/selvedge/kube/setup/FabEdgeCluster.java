@@ -73,7 +73,7 @@ public record FabEdgeCluster(ClusterClient cluster, String namespace) {
         edges.remove(FabEdgeTunnels.CONNECTOR);
         if (!operator.isPrepared()) {
             for (var edge : edges) {
-                label(edge, true);
+                label(edge, FabEdgeOperator.PENDING, true);
             }
             cluster.send("PUT", deployment(), operator.prepared());
         }
@@ -98,14 +98,22 @@ public record FabEdgeCluster(ClusterClient cluster, String namespace) {
             }
         }
         cluster.send("DELETE", PODS + "/give-back-" + node, null);
-        label(node, false);
+        label(node, null, false);
     }
 
-    /** Our operator ends its agent then, and a pod gives the host back. */
+    /**
+     * Our operator ends its agent then, and a pod gives the host back; FabEdge's agent comes after
+     * that.
+     */
     public void giveBack(String node) throws IOException {
         requirePrepared();
         var pod = GiveBackPod.on(node, fabric().at("/spec/workloads"));
-        label(node, true);
+        if (!cluster.send("GET", NODES + node, null)
+                .at("/metadata/annotations")
+                .has(NodeManifest.MIGRATION)) {
+            throw new IOException("%s was never FabEdge's, and stays as it is".formatted(node));
+        }
+        label(node, "returning", false);
         if (cluster.send("GET", PODS + "/" + ClusterClient.name(pod), null).isMissingNode()) {
             cluster.send("POST", PODS, pod);
         }
@@ -130,11 +138,12 @@ public record FabEdgeCluster(ClusterClient cluster, String namespace) {
                         : waiting(pod);
     }
 
-    /** The same of one that is given back; its pod is deleted when it is through. */
+    /** The same of one that is given back; once its pod is through, it is FabEdge's. */
     public @Nullable String awaitedByGiven(String node) throws IOException {
         var path = PODS + "/give-back-" + node;
         var pod = cluster.send("GET", path, null);
-        if (pod.isMissingNode() || pod.at("/status/phase").asText().equals("Succeeded")) {
+        if (pod.at("/status/phase").asText().equals("Succeeded")) {
+            label(node, FabEdgeOperator.PENDING, false);
             cluster.send("DELETE", path, null);
             return null;
         }
@@ -195,19 +204,23 @@ public record FabEdgeCluster(ClusterClient cluster, String namespace) {
                 "Selvedge would refuse this cluster's objects: " + String.join("; ", errors));
     }
 
-    private void label(String name, boolean pending) throws IOException {
+    /**
+     * @param first whether it is to be remembered that FabEdge had it
+     */
+    private void label(String name, @Nullable String value, boolean first) throws IOException {
         if (!(cluster.send("GET", NODES + name, null) instanceof ObjectNode node)) {
             throw new IOException("this cluster has no Node " + name);
         }
-        var labels = node.withObject("/metadata/labels");
-        if (labels.has(NodeManifest.MIGRATION) != pending) {
-            if (pending) {
-                labels.put(NodeManifest.MIGRATION, FabEdgeOperator.PENDING);
-            } else {
-                labels.remove(NodeManifest.MIGRATION);
-            }
-            cluster.send("PUT", NODES + name, node);
+        if (first) {
+            node.withObject("/metadata/annotations").put(NodeManifest.MIGRATION, "from-fabedge");
         }
+        var labels = node.withObject("/metadata/labels");
+        if (value == null) {
+            labels.remove(NodeManifest.MIGRATION);
+        } else {
+            labels.put(NodeManifest.MIGRATION, value);
+        }
+        cluster.send("PUT", NODES + name, node);
     }
 
     private void requirePrepared() throws IOException {

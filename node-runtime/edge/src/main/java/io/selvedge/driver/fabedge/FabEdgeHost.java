@@ -60,6 +60,11 @@ public record FabEdgeHost(Commands host, Path confDir, Path ipamDir, Path kept) 
         return Files.exists(kept.resolve(CONFLIST));
     }
 
+    /** Whether its conflist is where the runtime looks. */
+    public boolean isAttaching() {
+        return Files.exists(confDir.resolve(CONFLIST));
+    }
+
     public Attachment attachment() throws IOException {
         var file = (isAdopted() ? kept : confDir).resolve(CONFLIST);
         var text = BoundedFile.text(file, FILE_MAX);

@@ -1,0 +1,25 @@
+# No other node runs the connector's image, and a connector that does not start is not there to be rolled back.
+apiVersion: v1
+kind: Pod
+metadata:
+  name: try-images
+  namespace: selvedge
+  annotations: { helm.sh/hook: pre-upgrade, helm.sh/hook-delete-policy: "before-hook-creation,hook-succeeded" }
+spec:
+  nodeName: {{ quote .Values.cluster.connectorNode }}
+  hostNetwork: true
+  restartPolicy: Never
+  activeDeadlineSeconds: 280
+  automountServiceAccountToken: false
+  tolerations: [{ operator: Exists }]
+  imagePullSecrets: [{{ range .Values.image.pullSecrets }}{ name: {{ quote . }} }, {{ end }}]
+  containers:
+  {{- range $name, $try := dict
+    "cloud" (list (include "selvedge.cloudImage" .) "selvedge enrol first --help")
+    "strongswan" (list (include "selvedge.strongswanImage" .) "test -x /usr/lib/ipsec/charon-systemd") }}
+  - name: {{ $name }}
+    image: {{ first $try | quote }}
+    imagePullPolicy: IfNotPresent
+    command: [sh, -c, {{ last $try | quote }}]
+    securityContext: { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
+  {{- end }}
