@@ -84,6 +84,8 @@ unit report multi-user '[Unit]' 'After=dialer.service containerd.service strongs
 cat >"$machine/opt/report" <<'END'
 until ss -Hulne 'sport = :500' | grep -q service; do sleep 1; done
 echo "REPORT UDP 500: $(ss -Hulne 'sport = :500' | grep -o '[^/]*\.service' | sort -u)"
+echo "REPORT refused: $(journalctl -u selvedge -u selvedge-filter | grep -ciE 'not permitted|permission denied|not supported by protocol')"
+echo "REPORT probe: $(ip -n selvedge-probe -br link show eth0)"
 echo "REPORT dropped: $(cat /run/dropped)"
 for unit in selvedge-filter.service sysinit.target network-pre.target dialer.service selvedge.service \
   containerd.service strongswan.service; do
@@ -108,6 +110,8 @@ done
 promise "no packet of a pod leaves in clear text" test "$(leaked installed)" = 0
 promise "the pod did send" grep -q 'dropped: [1-9]' "$work/installed"
 promise "without the filter they leave, or this proves nothing" test "$(leaked uninstalled)" -gt 0
+promise "its unit refuses the node nothing that it needs" grep -q 'refused: 0' "$work/installed"
+promise "the probe's namespace is the machine's" grep -q 'probe: eth0.* UP' "$work/installed"
 promise "the node has the port of IKE" grep -q 'UDP 500: selvedge.service' "$work/installed"
 promise "the package's daemon has it again afterwards" grep -q 'UDP 500: strongswan.service' "$work/uninstalled"
 [ $broken = 1 ] || echo "all as promised"

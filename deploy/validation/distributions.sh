@@ -13,8 +13,9 @@ inside() { # with mounts, processes and a network of its own
     mkdir -p old; pivot_root . old; umount -l /old; exec env -i PATH=/usr/sbin:/usr/bin "$@"' "$work/$1" "${@:2}"
 }
 
-type mmdebstrap >/dev/null && [ -e /usr/share/keyrings/ubuntu-archive-keyring.gpg ] ||
-  apt-get install -qq -y --no-install-recommends mmdebstrap ubuntu-keyring >/dev/null
+type mmdebstrap >/dev/null || apt-get install -qq -y --no-install-recommends mmdebstrap >/dev/null
+[[ "${releases[*]}" != *noble* ]] || [ -e /usr/share/keyrings/ubuntu-archive-keyring.gpg ] ||
+  apt-get install -qq -y ubuntu-keyring >/dev/null || fail "noble needs the package ubuntu-keyring, which Debian 13 has and 12 lacks: bring it, or name the other two"
 ./selvedge package >/dev/null
 package=(target/package/*.deb)
 needs="$(dpkg-deb -f "$package" Depends Recommends Suggests | cut -d: -f2 | tr -d ' ' | paste -sd,)"

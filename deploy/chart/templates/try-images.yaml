@@ -15,7 +15,7 @@ spec:
   imagePullSecrets: [{{ range .Values.image.pullSecrets }}{ name: {{ quote . }} }, {{ end }}]
   containers:
   {{- range $name, $try := dict
-    "cloud" (list (include "selvedge.cloudImage" .) "selvedge enrol first --help")
+    "cloud" (list (include "selvedge.cloudImage" .) "test -e /usr/lib/selvedge/dist/cloud.jar && selvedge version")
     "strongswan" (list (include "selvedge.strongswanImage" .) "test -x /usr/lib/ipsec/charon-systemd") }}
   - name: {{ $name }}
     image: {{ first $try | quote }}

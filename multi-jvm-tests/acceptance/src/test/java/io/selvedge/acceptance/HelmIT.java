@@ -287,11 +287,12 @@ class HelmIT {
         }
     }
 
-    private void theConnectorLosesItsDisk() {
+    /** But for what it knows of its kernel, which this machine keeps, for it does not boot. */
+private void theConnectorLosesItsDisk() {
         sh("kubectl selvedge backup beijing.tar");
         on(
                 "cloud1",
-                "daemon=$(cat /var/lib/selvedge/node/charon/charon.pid); rm -rf /var/lib/selvedge/* /etc/selvedge/*; kill -KILL $daemon");
+                "daemon=$(cat /var/lib/selvedge/node/charon/charon.pid); find /var/lib/selvedge/* /etc/selvedge/* -depth ! -name former-sysctls ! -name node -delete; kill -KILL $daemon");
         lab().process("cloud1").kill();
         await().atMost(PATIENCE)
                 .until(() ->
