@@ -37,14 +37,14 @@ turn=0
 for node in edge1 edge2 edge3 edge4; do
   release=${releases[++turn % ${#releases[@]}]}
   printf '#!/bin/sh\nexec unshare --mount sh -c "%s"\n' \
-    "for each in dev proc run; do mount --rbind /\\\$each $work/$release/\\\$each; done; exec chroot $work/$release /usr/sbin/charon-systemd" >"$work/$node"
+    "mount --bind $work/$release/usr /usr && exec /usr/sbin/charon-systemd" >"$work/$node"
   chmod +x "$work/$node"
   echo "-Dselvedge.node.ipsec.charon=$work/$node" >"$root/nodes/$node/pod.jvmoptions"
   lab reboot $node >/dev/null
 done
 await carries cloud1 edge{1,2,3,4}; await direct
 for node in cloud1 edge{1,2,3,4}; do
-  echo "        $node: $(grep -ohP 'Starting charon-systemd IKE daemon \(\KstrongSwan [0-9.]+' "$root/nodes/$node/data/charon/charon.log" | tail -n 1)"
+  echo "        $node: $(./selvedge swanctl --config "$root/nodes/$node/node.conf" -- --version --daemon)"
 done
 ping_from edge1-a edge2-a; ping_from edge2-a edge4-a; ping_from edge3-a edge4-a; ping_from edge1-a cloud1-a
 sleep 5; none_lost

@@ -11,18 +11,19 @@ for clone in one another/two; do
   git clone -q . "$work/$clone" && "$work/$clone/selvedge" images --no-archive
   rm -rf "${XDG_CACHE_HOME:-$HOME/.cache}"/selvedge/debian-13/*/java # so that it is linked anew
 done
-diff -r "$work"/{one,another/two}/target/images && echo "the two builds are equal, byte for byte"
+diff -r "$work"/{one,another/two}/target/images
+echo "the two builds are equal, byte for byte"
 
 mkdir "$work/root" && cp "$(command -v qemu-aarch64-static)" "$work/root/qemu"
 for image in edge strongswan; do
   blob() { tar -xOf "$work/one/target/images/selvedge-$image.tar" "${1/sha256:/blobs/sha256/}"; }
   manifest="$(blob "$(blob index.json | jq -r '.manifests[0].digest')" | jq -r '.manifests[] | select(.platform.architecture == "arm64").digest')"
-  for layer in $(blob "$manifest" | jq -r '.layers[].digest'); do blob "$layer" | tar -xz -C "$work/root"; done
+  for layer in $(blob "$manifest" | jq -r '.layers[].digest'); do blob "$layer" | tar -xz --warning=no-unknown-keyword -C "$work/root"; done
 done
 mkdir "$work/root/proc"
 arm() { unshare --mount --pid --fork --root="$work/root" --mount-proc /qemu -E LD_LIBRARY_PATH=/usr/lib/ipsec "$@"; }
 arm /usr/lib/selvedge/java/bin/java @/usr/lib/selvedge/dist/cli.jvmoptions -cp /usr/lib/selvedge/dist/edge.jar io.selvedge.host.NodeMain version
-arm /usr/bin/nft --version
+arm /lib/ld-linux-aarch64.so.1 --list /usr/bin/nft >/dev/null # the emulator has no netfilter
 arm /usr/bin/ip -V
-arm /usr/lib/ipsec/swanctl --help | head -n 1
+arm /lib/ld-linux-aarch64.so.1 --list /usr/lib/ipsec/charon-systemd >/dev/null
 arm /usr/lib/cni/bridge
