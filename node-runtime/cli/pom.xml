@@ -81,6 +81,7 @@
             <configuration>
               <target>
                 <exec executable="${java.home}/bin/java" failonerror="true">
+                  <arg value="-Duser.timezone=UTC"/>
                   <arg value="-XX:TieredStopAtLevel=1"/>
                   <arg value="-cp"/>
                   <arg pathref="maven.plugin.classpath"/>
@@ -90,6 +91,7 @@
                 <copy file="${project.build.directory}/${project.build.finalName}.jar" todir="${project.build.directory}/staged" overwrite="true"/>
                 <path id="own"><fileset dir="${project.build.directory}/staged" includes="*-${project.version}.jar"/></path>
                 <exec executable="${java.home}/bin/java" failonerror="true">
+                  <arg value="-Duser.timezone=UTC"/>
                   <arg value="-XX:TieredStopAtLevel=1"/>
                   <arg value="-cp"/>
                   <arg pathref="maven.plugin.classpath"/>
@@ -98,6 +100,7 @@
                 </exec>
                 <!-- Class archives, which let the command line start in half the time, refuse Java 5. -->
                 <exec executable="${java.home}/bin/java" failonerror="true">
+                  <arg value="-Duser.timezone=UTC"/>
                   <arg value="${project.basedir}/src/build/FramedJar.java"/>
                   <arg value="${project.build.directory}/staged/picocli-${picocli.version}.jar"/>
                 </exec>

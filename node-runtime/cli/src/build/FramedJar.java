@@ -17,6 +17,7 @@ import java.net.URLClassLoader;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributeView;
 
 /**
  * Gives the classes of picocli's jar the stack maps that they lack, being compiled for Java 5. Only
@@ -29,6 +30,9 @@ void main(String[] args) throws Exception {
     var jar = Path.of(args[0]);
     try (var loader = new URLClassLoader(new URL[] {jar.toUri().toURL()});
             var files = FileSystems.newFileSystem(jar)) {
+        if (Files.exists(files.getPath("/groovy"))) {
+            return; // An earlier build has done all this.
+        }
         var hierarchy =
                 ClassHierarchyResolver.ofResourceParsing(loader)
                         .orElse(ClassHierarchyResolver.defaultResolver());
@@ -51,6 +55,11 @@ void main(String[] args) throws Exception {
                 format.build(
                         ClassDesc.of("groovy.lang.Closure"),
                         made -> made.withVersion(JAVA_8_VERSION, 0)));
+        var time = Files.getLastModifiedTime(files.getPath("/picocli")); // or no two builds are equal
+        for (var name : new String[] {"/groovy", "/groovy/lang", "/groovy/lang/Closure.class"}) {
+            Files.getFileAttributeView(files.getPath(name), BasicFileAttributeView.class)
+                    .setTimes(time, time, time);
+        }
         try (var all = Files.walk(files.getPath("/picocli"))) {
             for (var file : all.filter(each -> each.toString().endsWith(".class")).toList()) {
                 var old = format.parse(Files.readAllBytes(file));
