@@ -288,7 +288,7 @@ class HelmIT {
     }
 
     /** But for what it knows of its kernel, which this machine keeps, for it does not boot. */
-private void theConnectorLosesItsDisk() {
+    private void theConnectorLosesItsDisk() {
         sh("kubectl selvedge backup beijing.tar");
         on(
                 "cloud1",
