@@ -4,7 +4,7 @@
 name=timing && . "$(dirname "$0")/lane.sh"
 former="$(build_of "${1:?name a commit}")" pause=0.02
 jvm() { for pid in $(ip netns pids "selv-$name-edge1"); do ! grep -qsx java "/proc/$pid/comm" || echo "$pid"; done; }
-well() { [[ "$(status edge1)" =~ \"converged\":true|^[^[]*(\[[^{]*)?\"health\":\"carries\" ]]; }
+well() { [[ "$(status edge1)" =~ \"converged\":true|\"inSync\":[a-z]+,\"health\":\"carries\" ]]; }
 age() { awk -v now="$(cut -d' ' -f1 /proc/uptime)" -v tick="$(getconf CLK_TCK)" '{ print now - $22 / tick }' "/proc/$(jvm)/stat"; }
 median() { sort -n | sed -n 3p; }
 
