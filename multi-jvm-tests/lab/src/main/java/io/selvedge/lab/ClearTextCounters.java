@@ -70,7 +70,11 @@ public final class ClearTextCounters {
         return names;
     }
 
-    private static List<String> expected(String router) {
+    private List<String> expected(String router) {
+        if (topology.sites().stream()
+                .anyMatch(site -> site.box().equals(router) && site.kind() == Nat.DOUBLE)) {
+            return List.of("frames", "from-lan"); // No canary passes the outer box.
+        }
         return router.equals(LabTopology.WAN)
                 ? List.of("router")
                 : List.of("frames", "from-lan", "from-wan");

@@ -15,6 +15,7 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -96,12 +97,12 @@ final class LabDocument {
     private void site(YamlField entry) {
         only(entry, Set.of("name", "nat", "subnet"));
         var name = noted(() -> name(entry.get("name", "name: plant-a")));
-        var nat = noted(() -> flag(entry.find("nat")));
+        var nat = noted(() -> nat(entry.find("nat")));
         var subnet = noted(() -> subnet(entry.get("subnet", "subnet: 192.168.1.0/24")));
         if (name == null || subnet == null) {
             return;
         }
-        var site = new LabTopology.Site(name, Boolean.TRUE.equals(nat), subnet);
+        var site = new LabTopology.Site(name, Objects.requireNonNullElse(nat, Nat.NONE), subnet);
         for (var other : sites) {
             if (other.name().equals(name)) {
                 problem(entry, "name", "another site is '%s'".formatted(name), "choose another");
@@ -220,7 +221,7 @@ final class LabDocument {
             sites.add(
                     Map.of(
                             "name", site.name(),
-                            "nat", site.nat(),
+                            "nat", site.kind().toString(),
                             "subnet", site.subnet().toString()));
         }
         var nodes = new ArrayList<Map<String, Object>>();
@@ -264,8 +265,18 @@ final class LabDocument {
         }
     }
 
-    private static boolean flag(@Nullable YamlField field) throws ManifestFault {
-        return field != null && field.flag();
+    private static Nat nat(@Nullable YamlField field) throws ManifestFault {
+        if (field == null) {
+            return Nat.NONE;
+        }
+        var word = field.isText() ? field.text() : String.valueOf(field.flag());
+        for (var kind : Nat.values()) {
+            if (kind.toString().equals(word)) {
+                return kind;
+            }
+        }
+        throw field.fault(
+                "'%s' is no kind of NAT".formatted(word), "write one of " + List.of(Nat.values()));
     }
 
     private static List<YamlField> items(@Nullable YamlField list) throws ManifestFault {

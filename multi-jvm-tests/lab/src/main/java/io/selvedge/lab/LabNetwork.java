@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
+import io.selvedge.model.IpAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -94,35 +95,53 @@ final class LabNetwork {
         topology.nodesOf(site.name()).forEach(node -> lines.addAll(plugged(node)));
         lines.add("address add %s/%d dev lan".formatted(site.gateway(), site.subnet().length()));
         lines.add("link set lan up");
-        lines.add("address add %s/30 dev wan".formatted(topology.boxSide(site)));
-        lines.add("link set wan up");
-        lines.add("route add default via %s".formatted(topology.wanSide(site)));
+        if (site.kind() == Nat.DOUBLE) {
+            carrier(site);
+            lines.addAll(uplink(IpAddress.parse("192.0.0.2"), IpAddress.parse("192.0.0.1")));
+        } else {
+            lines.addAll(uplink(topology.boxSide(site), topology.wanSide(site)));
+        }
+
         routes(box, lines);
         // What crosses the bridge is the LAN's affair, not the router's filter.
         Exec.run(box.command(List.of("sysctl", "-qw", "net.bridge.bridge-nf-call-iptables=0")), "");
         if (site.nat()) {
-            box.nft(HOME_ROUTER);
+            box.nft(
+                    site.kind()
+                            .rules(
+                                    topology.boxSide(site),
+                                    topology.nodesOf(site.name()).stream()
+                                            .map(LabTopology.Node::address)
+                                            .toList()));
         }
     }
 
-    /** Port-preserving masquerade; from outside only what answers something inside gets in. */
-    private static final String HOME_ROUTER =
-            """
-            table inet box {
-            	chain input {
-            		type filter hook input priority filter; policy accept;
-            		iifname "wan" ct state != { established, related } drop
-            	}
-            	chain forward {
-            		type filter hook forward priority filter; policy accept;
-            		iifname "wan" ct state != { established, related } drop
-            	}
-            	chain postrouting {
-            		type nat hook postrouting priority srcnat; policy accept;
-            		oifname "wan" masquerade
-            	}
-            }
-            """;
+    /** Takes the box's uplink, and gives it another one that leads here. */
+    private void carrier(LabTopology.Site site) {
+        var box = paths.netns(site.box());
+        var outer = paths.netns(site.carrier());
+        Exec.must("ip", "netns", "add", outer.name());
+        box.ip(List.of("link set wan netns " + outer.name()));
+        Exec.must(
+                List.of("ip", "-batch", "-"),
+                cable(site.carrier(), LabTopology.LAN, site.box(), LabTopology.UPLINK) + "\n");
+        var lines = new ArrayList<>(List.of("address add 192.0.0.1/30 dev lan", "link set lan up"));
+        lines.addAll(uplink(topology.boxSide(site), topology.wanSide(site)));
+        routes(outer, lines);
+        outer.nft(Nat.carrier());
+        outer.must(
+                "sysctl",
+                "-qw",
+                "net.netfilter.nf_conntrack_udp_timeout=30",
+                "net.netfilter.nf_conntrack_udp_timeout_stream=30");
+    }
+
+    private static List<String> uplink(IpAddress own, IpAddress router) {
+        return List.of(
+                "address add %s/30 dev wan".formatted(own),
+                "link set wan up",
+                "route add default via " + router);
+    }
 
     private void routes(Netns router, List<String> lines) {
         router.must(

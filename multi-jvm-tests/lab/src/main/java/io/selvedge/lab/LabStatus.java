@@ -150,8 +150,8 @@ public final class LabStatus {
         return status.tunnels().stream()
                 .map(tunnel ->
                         switch (tunnel.health()) {
-                            case "carries" -> tunnel.peer() + " " + tunnel.path();
-                            case "degraded" -> tunnel.peer() + " " + tunnel.path() + " (degraded)";
+                            case "carries" -> tunnel.peer() + " " + tunnel.way();
+                            case "degraded" -> tunnel.peer() + " " + tunnel.way() + " (degraded)";
                             default -> tunnel.peer() + " " + tunnel.health();
                         })
                 .collect(Collectors.joining(", "));

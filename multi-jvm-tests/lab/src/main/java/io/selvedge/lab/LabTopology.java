@@ -32,12 +32,21 @@ public record LabTopology(List<Site> sites, List<Node> nodes, List<Pod> pods) {
     /**
      * A LAN with its gateway box.
      *
-     * @param nat whether the box hides the LAN behind its own address, and drops what was not asked
-     *     for; otherwise the subnet is public
+     * @param kind how the box hides the LAN behind its own address, if it does
      */
-    public record Site(String name, boolean nat, Cidr subnet) {
+    public record Site(String name, Nat kind, Cidr subnet) {
+        /** Whether the box hides the LAN; otherwise the subnet is public. */
+        public boolean nat() {
+            return kind != Nat.NONE;
+        }
+
         IpAddress gateway() {
             return subnet.address(1);
+        }
+
+        /** That of the outer box, where there are two. */
+        String carrier() {
+            return box() + "-outer";
         }
 
         /** The name of the box's namespace. */

@@ -6,6 +6,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +38,8 @@ public record NodeAnswer(
      * A tunnel to a peer.
      *
      * @param path direct, lan, relay or none
+     * @param by who relays, while the path is relay; of a connector {@code standby} or {@code tcp}
+     *     where it is so; else empty
      * @param health whether packets of pods pass
      * @param fault what stops them; empty while nothing is known to
      * @param ikeIds of the IKE SAs; like those of the child SAs, any new negotiation changes them
@@ -46,6 +50,7 @@ public record NodeAnswer(
             String peer,
             String state,
             String path,
+            String by,
             String health,
             String fault,
             List<String> ikeIds,
@@ -53,6 +58,11 @@ public record NodeAnswer(
             long operations) {
         public boolean isDirect() {
             return state.equals("up") && (path.equals("direct") || path.equals("lan"));
+        }
+
+        /** Its path for people. */
+        public String way() {
+            return by.isEmpty() ? path : "%s (%s)".formatted(path, by);
         }
 
         public String ids() {
@@ -63,6 +73,18 @@ public record NodeAnswer(
     /** Whether its pods reach all that they may, and it knows what its neighbours know. */
     public boolean isWell() {
         return health.equals("carries") && inSync;
+    }
+
+    /**
+     * Of several connectors, those that it says it holds; the one that carries for it comes first.
+     */
+    public List<String> connectors() {
+        return list(map(document.get("connectors")), "held").stream().map(String::valueOf).toList();
+    }
+
+    /** Whether it holds all connectors, and the best of them carries. */
+    public boolean isOnItsBestConnector() {
+        return connectors().equals(list(map(document.get("connectors")), "preferred"));
     }
 
     /** How often a driver changed something, and why last. */
@@ -81,6 +103,7 @@ public record NodeAnswer(
                                         text(one, "peer"),
                                         text(one, "state"),
                                         text(one, "path"),
+                                        by(one),
                                         text(one, "health"),
                                         text(map(one.get("fault")), "says"),
                                         texts(one, "ikeIds"),
@@ -109,6 +132,15 @@ public record NodeAnswer(
                 counts(document, "refusals"),
                 counts(document, "drops"),
                 document);
+    }
+
+    private static String by(Map<String, Object> tunnel) {
+        return Stream.of(
+                        text(tunnel, "relay"),
+                        Boolean.TRUE.equals(tunnel.get("standby")) ? "standby" : "",
+                        text(tunnel, "transport").equals("tcp") ? "tcp" : "")
+                .filter(word -> !word.isEmpty())
+                .collect(Collectors.joining(" "));
     }
 
     private static SortedMap<String, Long> counts(Map<String, Object> document, String field) {

@@ -49,7 +49,7 @@ final class Labs {
     }
 
     private static LabTopology.Site site(String name, boolean nat, String subnet) {
-        return new LabTopology.Site(name, nat, Cidr.parse(subnet));
+        return new LabTopology.Site(name, nat ? Nat.PORT_DEPENDENT : Nat.NONE, Cidr.parse(subnet));
     }
 
     private static LabTopology.Node node(String name, String site, String address) {

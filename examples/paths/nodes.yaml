@@ -1,0 +1,63 @@
+apiVersion: v1
+kind: Node
+metadata:
+  name: cloud1
+  labels: { node-role.kubernetes.io/connector: "", selvedge.io/site: cloud }
+spec: { podCIDRs: [10.244.101.0/24] }
+---
+apiVersion: v1
+kind: Node
+metadata:
+  name: cloud2
+  labels: { node-role.kubernetes.io/connector: agent, selvedge.io/site: cloud }
+spec: { podCIDRs: [10.244.102.0/24] }
+---
+apiVersion: v1
+kind: Node
+metadata:
+  name: edge1
+  labels: { node-role.kubernetes.io/edge: "" }
+spec: { podCIDRs: [10.244.1.0/24] }
+---
+apiVersion: v1
+kind: Node
+metadata:
+  name: edge2
+  labels: { node-role.kubernetes.io/edge: "" }
+spec: { podCIDRs: [10.244.2.0/24] }
+---
+apiVersion: v1
+kind: Node
+metadata:
+  name: edge3
+  labels: { node-role.kubernetes.io/edge: "" }
+spec: { podCIDRs: [10.244.3.0/24] }
+---
+apiVersion: v1
+kind: Node
+metadata:
+  name: edge4
+  labels: { node-role.kubernetes.io/edge: "", node-role.kubernetes.io/selvedge-relay: "" }
+  annotations: { fabedge.io/node-public-addresses: 10.99.4.2 }
+spec: { podCIDRs: [10.244.4.0/24] }
+---
+apiVersion: v1
+kind: Node
+metadata:
+  name: edge5
+  labels: { node-role.kubernetes.io/edge: "" }
+spec: { podCIDRs: [10.244.5.0/24] }
+---
+apiVersion: v1
+kind: Node
+metadata:
+  name: edge6
+  labels: { node-role.kubernetes.io/edge: "" }
+spec: { podCIDRs: [10.244.6.0/24] }
+---
+apiVersion: v1
+kind: Node
+metadata:
+  name: edge7
+  labels: { node-role.kubernetes.io/edge: "" }
+spec: { podCIDRs: [10.244.7.0/24] }
