@@ -2,10 +2,16 @@
 # How soon an edge with its state present carries: from the start of its container of this build's image, and from the
 # start of the JVM of a former commit, until it says 'carries' (or, before that word, 'converged'). Medians of five.
 name=timing && . "$(dirname "$0")/lane.sh"
-former="$(build_of "${1:?name a commit}")" pause=0.02
+former="$(build_of "${1:?name a commit}")" pause=0.05
 jvm() { for pid in $(ip netns pids "selv-$name-edge1"); do ! grep -qsx java "/proc/$pid/comm" || echo "$pid"; done; }
-well() { [[ "$(status edge1)" =~ \"converged\":true|\"inSync\":[a-z]+,\"health\":\"carries\" ]]; }
-age() { awk -v now="$(cut -d' ' -f1 /proc/uptime)" -v tick="$(getconf CLK_TCK)" '{ print now - $22 / tick }' "/proc/$(jvm)/stat"; }
+# One process asks all the while: a new one for each question takes a fifth of a core from who starts.
+well_at() {
+  timeout 300 perl -MIO::Socket::UNIX -e 'while (1) {
+    select undef, undef, undef, 0.03; my $node = IO::Socket::UNIX->new($ARGV[0]) or next; print $node "status\n"; local $/;
+    last if <$node> =~ /"converged":true|"inSync":[a-z]+,"health":"carries"/ }
+    open my $up, "/proc/uptime"; print <$up> =~ /^(\S+)/' "$root/nodes/edge1/data/node.sock"
+}
+age() { awk -v now="$(well_at)" -v tick="$(getconf CLK_TCK)" '{ print now - $22 / tick }' "/proc/$(jvm)/stat"; }
 median() { sort -n | sed -n 3p; }
 
 rounds() { # what ends the node, and has it start again
@@ -13,8 +19,8 @@ rounds() { # what ends the node, and has it start again
     sleep 20 # until the others are at rest again
     local before="$(jvm)"
     "$@" >/dev/null
-    await eval '! kill -0 $before'; await well
-    age # the entrypoint's process becomes the JVM
+    await eval '! kill -0 $before'
+    age | tee >(cat >&2) # the entrypoint's process becomes the JVM
   done
 }
 

@@ -69,6 +69,12 @@ static void shorten(Path file) throws IOException {
         try (var out = Files.newOutputStream(file)) {
             manifest.write(out);
         }
+    } else if (name.equals("/reference.conf")) {
+        // Akka's are mostly comments, and are read before anything else can begin; ours is for people too.
+        var text = Files.readString(file);
+        if (!text.contains("selvedge") && !text.contains("\"\"\"")) {
+            Files.writeString(file, text.replaceAll("(?m)^\\s*((#|//).*\\n|\\n)|^ +", ""));
+        }
     } else if (name.endsWith(".class") && !name.endsWith("-info.class")) {
         var made = new ClassWriter(0);
         new ClassReader(Files.readAllBytes(file)).accept(new LeanClass(made), 0);

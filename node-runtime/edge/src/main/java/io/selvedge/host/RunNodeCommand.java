@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.host;
 
+import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.command.ExitCode;
 import io.selvedge.command.Failure;
 import io.selvedge.node.Node;
@@ -12,7 +13,12 @@ import java.io.PrintWriter;
 import java.net.URLConnection;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
@@ -66,7 +72,14 @@ public final class RunNodeCommand implements Callable<Integer> {
         // A jar that was read through a URL would stay open, with all its manifest says in memory.
         URLConnection.setDefaultUseCaches("jar", false);
         try {
-            var node = Node.start(NodeSettings.load(config));
+            var prepared =
+                    CompletableFuture.runAsync(
+                            RunNodeCommand::prepare,
+                            task -> Thread.ofPlatform().daemon().name("prepare").start(task));
+            var settings = NodeSettings.load(config);
+            prepared.join(); // Two threads that come to the log first would each complain of the
+            // other.
+            var node = Node.start(settings);
             Runtime.getRuntime().addShutdownHook(new Thread(() -> end(node), "end"));
             Watchdog.guardThreads();
             var watchdog = new Watchdog(node);
@@ -78,6 +91,18 @@ public final class RunNodeCommand implements Callable<Integer> {
             return ExitCode.DONE.code();
         } catch (IOException | RuntimeException failed) {
             return Failure.print(failed, new PrintWriter(System.err, true, StandardCharsets.UTF_8));
+        }
+    }
+
+    /** What takes long the first time, while another thread reads the settings. */
+    private static void prepare() {
+        LoggerFactory.getILoggerFactory();
+        try {
+            KeyFactory.getInstance("EC");
+            Mac.getInstance("HmacSHA256").init(new SecretKeySpec(new byte[1], "HmacSHA256"));
+            JSON.std.mapFrom("{\"ready\":[1]}");
+        } catch (GeneralSecurityException
+                | IOException unprepared) { // The node meets the same, and says it.
         }
     }
 

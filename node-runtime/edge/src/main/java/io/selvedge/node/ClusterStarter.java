@@ -25,6 +25,7 @@ import io.selvedge.node.report.ReportSink;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.StatusBoard;
+import io.selvedge.paths.Health;
 import io.selvedge.report.Receipt;
 import io.selvedge.wire.ReportMessage;
 import java.io.IOException;
@@ -55,6 +56,8 @@ final class ClusterStarter implements AutoCloseable {
             Backoff.between(Duration.ofSeconds(1), Duration.ofSeconds(30));
 
     private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration GLANCE = Duration.ofMillis(100);
+    private static final int FIRST_PROBES = 10;
 
     /** What entities persist while the node ends still reaches the journal. */
     private static final Duration END_WITHIN = Duration.ofSeconds(5);
@@ -186,6 +189,10 @@ final class ClusterStarter implements AutoCloseable {
     }
 
     private void join() {
+        // Not while the first probes are under way, which take less than this plane's start.
+        for (int i = 0; i < FIRST_PROBES && board.health() == Health.UNKNOWN; i++) {
+            LockSupport.parkNanos(GLANCE.toNanos());
+        }
         turn.await();
         synchronized (this) {
             if (!closed) {

@@ -110,11 +110,13 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
         var blocking = DispatcherSelector.fromConfig("selvedge.blocking");
         var self = context.getSelf();
         Consumer<NodeInput> happened = what -> self.tell(new Happened(what));
+        // First, for it reads the records while the others are made.
+        fabric = context.spawn(part(family.fabric(happened), self), "fabric", blocking);
         machine = context.spawn(part(family.machine(happened), self), "machine", blocking);
         paths = context.spawn(part(family.paths(happened), self), "paths", blocking);
         health = context.spawn(part(family.health(happened), self), "health", blocking);
         reports = context.spawn(part(family.reports(), self), "reports", blocking);
-        fabric = context.spawn(part(family.fabric(happened), self), "fabric", blocking);
+
         timers.startTimerWithFixedDelay(
                 new Happened(new NodeInput.PublishDue()), NodeCore.PUBLISH_AGAIN);
     }
