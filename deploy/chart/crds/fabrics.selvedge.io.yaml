@@ -117,6 +117,18 @@ spec:
                   properties:
                     cidr: *cidr
                     maskSize: { type: integer, format: int32, minimum: 1, maximum: 128 }
+              connectorPort:
+                type: integer
+                format: int32
+                minimum: 1
+                maximum: 65535
+                description: The UDP port of the connectors' public addresses that leads to their port 4500; without it, 500 and 4500.
+              connectorTCPPort:
+                type: integer
+                format: int32
+                minimum: 1
+                maximum: 65535
+                description: Where connectors take tunnels in TCP from nodes whose UDP does not pass, as 443; without it, nowhere.
               cloudCNI:
                 type: string
                 enum: [flannel, calico]

@@ -23,6 +23,7 @@ import io.selvedge.plan.PeerPlan.Daemon;
 import io.selvedge.plan.Reason;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Collectors;
@@ -48,7 +49,7 @@ public final class Explainer {
         this.connector =
                 now.plan().peers().values().stream()
                         .filter(each -> isConnector(now, each.peer()))
-                        .findFirst()
+                        .min(Comparator.comparing(each -> isStandby(now, each)))
                         .orElse(null);
         // Cloud nodes that are no peers themselves are reached through the connector.
         this.peer = now.plan().peers().getOrDefault(target, connector);
@@ -92,6 +93,11 @@ public final class Explainer {
     private static Explanation ungranted(String from, String to, String says, String fix) {
         return new Explanation(
                 from, to, List.of(new Reached(Link.GRANT, State.BROKEN, says, List.of(), fix)));
+    }
+
+    private static boolean isStandby(Circumstances now, PeerPlan connector) {
+        var path = now.paths().get(connector.name());
+        return path != null && path.course().standby();
     }
 
     private static boolean isConnector(Circumstances now, Subject node) {
@@ -229,7 +235,7 @@ public final class Explainer {
             case DIRECT -> "direct";
             case LAN -> "direct, on their LAN";
             case RELAY ->
-                    "by the relay " + (connector == null ? "of the fabric" : connector.name());
+                    "by the relay " + (carrier().equals(peer) ? "of the fabric" : carrier().name());
             case NONE -> "no way";
         };
     }
@@ -272,7 +278,11 @@ public final class Explainer {
         var planned = Objects.requireNonNull(peer);
         var path = now.paths().get(planned.name());
         boolean relayed = path == null ? planned.connection() == null : path.way() == Way.RELAY;
-        return relayed && connector != null ? connector : planned;
+        var named = path == null ? null : path.course().relay();
+        return now.plan().peers().values().stream()
+                .filter(each -> each.name().equals(named))
+                .findFirst()
+                .orElse(relayed && connector != null ? connector : planned);
     }
 
     private static String listed(Collection<?> all) {

@@ -35,10 +35,12 @@ public record ClusterSettings(
         }
     }
 
-    /** As a node's grant says. A connector is a cloud node; every other node is in its site. */
+    /**
+     * As a node's grant says. Who holds the authority is a cloud node; every edge is in its site.
+     */
     public static ClusterSettings of(NodeGrant grant, int port, TlsStores stores) {
         var roles = new TreeSet<>(grant.roles());
-        if (grant.isConnector()) {
+        if (grant.hasAuthority()) {
             roles.add(Role.CLOUD);
         }
         var dataCenter =

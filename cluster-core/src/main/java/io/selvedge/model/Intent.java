@@ -48,7 +48,8 @@ public record Intent(
             SortedMap<String, List<IpAddress>> connectors,
             SortedSet<PodPool> podPools,
             @Nullable Cidr fabricCidr,
-            @Nullable CloudNetwork cloud) {
+            @Nullable CloudNetwork cloud,
+            @Nullable ConnectorPorts ports) {
         public FabricIntent(
                 String cluster,
                 SortedSet<Cidr> clusterCidrs,
@@ -63,11 +64,12 @@ public record Intent(
                 SortedSet<Cidr> serviceCidrs,
                 SortedMap<String, List<IpAddress>> connectors,
                 SortedSet<PodPool> podPools) {
-            this(cluster, clusterCidrs, serviceCidrs, connectors, podPools, null, null);
+            this(cluster, clusterCidrs, serviceCidrs, connectors, podPools, null, null, null);
         }
 
         public FabricIntent {
             cloud = CloudNetwork.NONE.equals(cloud) ? null : cloud;
+            ports = ConnectorPorts.USUAL.equals(ports) ? null : ports;
             podPools = Collections.unmodifiableSortedSet(new TreeSet<>(podPools));
             clusterCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(clusterCidrs));
             serviceCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(serviceCidrs));

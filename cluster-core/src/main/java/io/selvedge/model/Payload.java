@@ -25,7 +25,9 @@ public sealed interface Payload
                 Payload.Roster,
                 ServiceSpec,
                 LocalPods,
-                Links {
+                Links,
+                HeldConnectors,
+                Mapping {
     RecordType type();
 
     /**
@@ -44,7 +46,8 @@ public sealed interface Payload
             SortedMap<Subject, List<IpAddress>> connectors,
             int mtu,
             Bytes lanKey,
-            CloudNetwork cloud)
+            CloudNetwork cloud,
+            ConnectorPorts ports)
             implements Payload {
         public static final int LAN_KEY_SIZE = 32;
 
@@ -59,6 +62,28 @@ public sealed interface Payload
             var copy = new TreeMap<Subject, List<IpAddress>>();
             connectors.forEach((node, addresses) -> copy.put(node, List.copyOf(addresses)));
             connectors = Collections.unmodifiableSortedMap(copy);
+        }
+
+        /** The settings of a fabric whose connectors have the usual ports. */
+        public FabricSettings(
+                String cluster,
+                SortedSet<Cidr> clusterCidrs,
+                SortedSet<Cidr> serviceCidrs,
+                Cidr fabricCidr,
+                SortedMap<Subject, List<IpAddress>> connectors,
+                int mtu,
+                Bytes lanKey,
+                CloudNetwork cloud) {
+            this(
+                    cluster,
+                    clusterCidrs,
+                    serviceCidrs,
+                    fabricCidr,
+                    connectors,
+                    mtu,
+                    lanKey,
+                    cloud,
+                    ConnectorPorts.USUAL);
         }
 
         /** The settings of a fabric without such a key, whose cloud has nothing but connectors. */
@@ -78,6 +103,11 @@ public sealed interface Payload
                     mtu,
                     Bytes.EMPTY,
                     CloudNetwork.NONE);
+        }
+
+        /** Whether one connector can take over from another. */
+        public boolean hasStandby() {
+            return connectors.size() > 1;
         }
 
         /** Whether pods of the cluster, or its nodes, have IPv6 addresses. */
@@ -179,7 +209,12 @@ public sealed interface Payload
 
         /** Whether the authority lives on it: neither on edges nor on cloud agents. */
         public boolean hasAuthority() {
-            return roles.contains(Role.CLOUD) || isConnector();
+            return roles.contains(Role.CLOUD) || (isConnector() && !roles.contains(Role.AGENT));
+        }
+
+        /** Whether it is an edge that relays within its Communities when no connector is left. */
+        public boolean isRelay() {
+            return isEdge() && roles.contains(Role.RELAY);
         }
 
         public boolean isConnector() {

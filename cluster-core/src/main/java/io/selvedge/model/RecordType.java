@@ -18,6 +18,8 @@ public record RecordType(int number) implements Comparable<RecordType> {
     public static final RecordType SERVICE_SPEC = new RecordType(9);
     public static final RecordType LOCAL_PODS = new RecordType(10);
     public static final RecordType LINKS = new RecordType(11);
+    public static final RecordType HELD_CONNECTORS = new RecordType(12);
+    public static final RecordType MAPPING = new RecordType(13);
 
     @Override
     public int compareTo(RecordType other) {
@@ -38,6 +40,8 @@ public record RecordType(int number) implements Comparable<RecordType> {
             case 9 -> "ServiceSpec";
             case 10 -> "LocalPods";
             case 11 -> "Links";
+            case 12 -> "HeldConnectors";
+            case 13 -> "Mapping";
             default -> "type-" + number;
         };
     }

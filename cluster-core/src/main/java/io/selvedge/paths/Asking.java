@@ -46,7 +46,7 @@ final class Asking {
         unanswered.clear();
         var standing = new HashSet<String>();
         for (var peer : plan.peers().values()) {
-            var tunnels = Tunnels.with(peer, observed.direct());
+            var tunnels = Tunnels.with(peer, observed);
             if (peer.daemon() == Daemon.DIRECT && tunnels.stand()) {
                 standing.add(peer.name());
                 watch(peer, tunnels, now);

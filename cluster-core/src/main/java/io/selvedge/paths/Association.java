@@ -9,6 +9,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An IKE association as the daemon reports it.
@@ -17,6 +19,8 @@ import java.util.TreeSet;
  * @param connection the name of the connection it came from
  * @param age since it was established; zero before
  * @param children the installed child SAs
+ * @param transit those for what is relayed, where others are for the two ends alone; once {@link
+ *     Observed#adoptedBy} has told them apart
  */
 public record Association(
         long id,
@@ -28,9 +32,68 @@ public record Association(
         IpAddress remoteAddress,
         int remotePort,
         Duration age,
-        List<Child> children) {
+        List<Child> children,
+        List<Child> transit) {
     public Association {
         children = List.copyOf(children);
+        transit = List.copyOf(transit);
+    }
+
+    /** As a daemon tells it. */
+    public Association(
+            long id,
+            String connection,
+            String remoteId,
+            State state,
+            boolean initiator,
+            IpAddress localAddress,
+            IpAddress remoteAddress,
+            int remotePort,
+            Duration age,
+            List<Child> children) {
+        this(
+                id,
+                connection,
+                remoteId,
+                state,
+                initiator,
+                localAddress,
+                remoteAddress,
+                remotePort,
+                age,
+                children,
+                List.of());
+    }
+
+    /**
+     * The children that select more of the fabric than the two ends; {@code own} is this end's
+     * address in it.
+     */
+    List<Child> wide(@Nullable IpAddress own) {
+        return !transit.isEmpty()
+                ? transit
+                : children.stream().filter(child -> own != null && child.isWide(own)).toList();
+    }
+
+    /** The same, with the wide children apart where it has others too. */
+    Association split(@Nullable IpAddress own) {
+        var wide = children.size() < 2 || !transit.isEmpty() ? List.<Child>of() : wide(own);
+        if (wide.isEmpty() || wide.size() == children.size()) {
+            return this;
+        }
+        var narrow = children.stream().filter(child -> !wide.contains(child)).toList();
+        return new Association(
+                id,
+                connection,
+                remoteId,
+                state,
+                initiator,
+                localAddress,
+                remoteAddress,
+                remotePort,
+                age,
+                narrow,
+                wide);
     }
 
     /** How many packets went out by it. */
@@ -57,7 +120,8 @@ public record Association(
                 remoteAddress,
                 remotePort,
                 age,
-                children);
+                children,
+                transit);
     }
 
     /** The stages of an IKE SA's life that matter here. */
@@ -87,6 +151,11 @@ public record Association(
         public Child {
             local = Collections.unmodifiableSortedSet(new TreeSet<>(local));
             remote = Collections.unmodifiableSortedSet(new TreeSet<>(remote));
+        }
+
+        private boolean isWide(IpAddress own) {
+            return Stream.concat(local.stream(), remote.stream())
+                    .anyMatch(cidr -> cidr.contains(own) && cidr.length() < own.bits());
         }
 
         /** Whether it takes packets from an address to all of a prefix. */

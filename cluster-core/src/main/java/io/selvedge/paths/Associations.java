@@ -37,18 +37,6 @@ final class Associations {
         return association.children().stream().mapToLong(Association.Child::packetsIn).sum();
     }
 
-    /** Whether any connection with the peer carries, planned now or before. */
-    static boolean carries(String peer, List<Association> associations) {
-        return associations.stream().anyMatch(a -> carries(a) && isWith(peer, a.connection()));
-    }
-
-    /** Whether a connection is with the peer. */
-    static boolean isWith(String peer, String connection) {
-        return connection.length() == peer.length() + 1 + HASH_LENGTH
-                && connection.startsWith(peer)
-                && peer.equals(peerOf(connection));
-    }
-
     /** The peer that a connection's name starts with; null when the connection is not ours. */
     static @Nullable String peerOf(String connection) {
         int dash = connection.length() - HASH_LENGTH - 1;
@@ -71,8 +59,19 @@ final class Associations {
         return carries(association)
                 && haveSameKeys(association.connection(), connection.name())
                 && isAccepted(association, connection)
+                && hasTransit(association, connection)
                 && (!connection.initiator()
-                        || connection.remoteAddresses().contains(association.remoteAddress()));
+                        || (connection.remoteAddresses().contains(association.remoteAddress())
+                                && connection.remotePorts().contains(association.remotePort())));
+    }
+
+    /** Whether it has the second child that a connection wants, or none where that wants none. */
+    static boolean hasTransit(Association association, Connection connection) {
+        var wanted = connection.transit();
+        return wanted == null
+                ? association.transit().isEmpty()
+                : association.transit().stream()
+                        .anyMatch(child -> wanted.accepts(child.local(), child.remote()));
     }
 
     /**

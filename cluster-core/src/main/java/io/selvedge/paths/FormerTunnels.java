@@ -36,7 +36,7 @@ final class FormerTunnels {
      */
     record Look(
             Daemon daemon,
-            List<Association> associations,
+            Observed observed,
             Map<String, PeerPlan> wanted,
             Predicate<PeerPlan> succeeded,
             long now) {}
@@ -57,7 +57,7 @@ final class FormerTunnels {
         if (!Associations.haveSameKeys(former.connection(), connection.name())) {
             return "it rests on a key that counts no more";
         }
-        var own = Tunnels.with(peer, look.associations()).own();
+        var own = Tunnels.with(peer, look.observed()).own();
         if (own.isEmpty()) {
             return null; // It may be all that the peer holds.
         }
@@ -72,7 +72,7 @@ final class FormerTunnels {
         if (carries && !hides) {
             return null;
         }
-        if (connection.initiator() && !hidden(peer, look.associations()).isEmpty()) {
+        if (connection.initiator() && !hidden(peer, look.observed()).isEmpty()) {
             return null; // What is planned is begun anew, and then hides this.
         }
         // The peer may hold what connects here, and send by it.
@@ -92,9 +92,9 @@ final class FormerTunnels {
      * after an intent that was taken back at once. Nothing goes by them at either end, so they are
      * begun anew, and then it is the other that nobody needs.
      */
-    static List<Association> hidden(PeerPlan peer, List<Association> associations) {
+    static List<Association> hidden(PeerPlan peer, Observed observed) {
         var connection = Objects.requireNonNull(peer.connection());
-        var tunnels = Tunnels.with(peer, associations);
+        var tunnels = Tunnels.with(peer, observed);
         boolean areHidden =
                 tunnels.former().stream()
                         .filter(former -> former.id() == tunnels.taking())

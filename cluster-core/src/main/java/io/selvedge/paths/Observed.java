@@ -4,28 +4,61 @@ package io.selvedge.paths;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IpsecResource.Connection;
+import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.PeerPlan.Daemon;
 import io.selvedge.plan.Plan;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/**
- * What a node sees of its paths.
- *
- * @param relay the associations with connectors
- * @param direct the associations with members of a Community, and of the backbone
- * @param routes keys of the path routes that stand
- */
-public record Observed(
-        List<Association> relay, List<Association> direct, SortedSet<String> routes) {
-    public Observed {
-        relay = List.copyOf(relay);
-        direct = List.copyOf(direct);
-        routes = new TreeSet<>(routes);
+/** What a node sees of its paths. Immutable. */
+public final class Observed {
+    private final List<Association> relay;
+    private final List<Association> direct;
+    private final SortedSet<String> routes;
+    private final Map<String, List<Association>> relayByPeer;
+    private final Map<String, List<Association>> directByPeer;
+
+    /**
+     * Of one moment.
+     *
+     * @param relay the associations with connectors
+     * @param direct the associations with members of a Community, and of the backbone
+     * @param routes keys of the path routes that stand
+     */
+    public Observed(List<Association> relay, List<Association> direct, SortedSet<String> routes) {
+        this.relay = List.copyOf(relay);
+        this.direct = List.copyOf(direct);
+        this.routes = Collections.unmodifiableSortedSet(new TreeSet<>(routes));
+        this.relayByPeer = byPeer(relay);
+        this.directByPeer = byPeer(direct);
+    }
+
+    private static Map<String, List<Association>> byPeer(List<Association> associations) {
+        var byPeer = new HashMap<String, List<Association>>();
+        for (var association : associations) {
+            var peer = Associations.peerOf(association.connection());
+            if (peer != null) {
+                byPeer.computeIfAbsent(peer, _ -> new ArrayList<>(1)).add(association);
+            }
+        }
+        return byPeer;
+    }
+
+    public List<Association> relay() {
+        return relay;
+    }
+
+    public List<Association> direct() {
+        return direct;
+    }
+
+    public SortedSet<String> routes() {
+        return routes;
     }
 
     /**
@@ -47,9 +80,12 @@ public record Observed(
             }
         }
         return associations.stream()
+                .map(association -> association.split(plan.ownAddress()))
                 .map(association -> {
                     var connection = wanted.get(Associations.peerOf(association.connection()));
-                    return connection != null && Associations.isAsPlanned(association, connection)
+                    return connection != null
+                                    && !connection.name().equals(association.connection())
+                                    && Associations.isAsPlanned(association, connection)
                             ? association.named(connection.name())
                             : association;
                 })
@@ -64,16 +100,20 @@ public record Observed(
         };
     }
 
+    /** Those with one peer, planned now or before. */
+    public List<Association> with(PeerPlan peer) {
+        var byPeer = peer.daemon() == Daemon.RELAY ? relayByPeer : directByPeer;
+        return Collections.unmodifiableList(byPeer.getOrDefault(peer.name(), List.of()));
+    }
+
     /** The children of the relay's associations, by the fabric address of their peer. */
     public Map<IpAddress, List<Association.Child>> relayChildren(Plan plan) {
-        var addresses = new HashMap<String, IpAddress>();
-        plan.peers().values().forEach(peer -> addresses.put(peer.name(), peer.address()));
         var children = new HashMap<IpAddress, List<Association.Child>>();
-        for (var association : relay) {
-            var peer = addresses.get(Associations.peerOf(association.connection()));
-            if (peer != null) {
-                children.computeIfAbsent(peer, _ -> new ArrayList<>())
-                        .addAll(association.children());
+        for (var peer : plan.peers().values()) {
+            for (var association : relayByPeer.getOrDefault(peer.name(), List.of())) {
+                var all = children.computeIfAbsent(peer.address(), _ -> new ArrayList<>());
+                all.addAll(association.children());
+                all.addAll(association.transit());
             }
         }
         return children;

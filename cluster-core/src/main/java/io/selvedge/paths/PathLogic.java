@@ -3,6 +3,7 @@
 package io.selvedge.paths;
 
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload;
 import io.selvedge.paths.PeerPath.State;
 import io.selvedge.paths.PeerPath.Way;
 import io.selvedge.plan.IpResource;
@@ -13,6 +14,7 @@ import io.selvedge.plan.PeerPlan.Daemon;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.Planned;
 import io.selvedge.plan.Reason;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -21,6 +23,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +51,10 @@ public final class PathLogic {
     private final ProbeLog probes;
     private final SilentTunnels silent = new SilentTunnels();
     private final Asking asking = new Asking();
+    private final Relays relays = new Relays();
+    private final Mappings mappings = new Mappings();
+    private final Holes holes = new Holes();
+    private final UdpWatch udp = new UdpWatch();
     private final TunnelKeeping tunnels = new TunnelKeeping(silent);
     private final Map<String, Long> silentAt = new HashMap<>();
 
@@ -65,39 +72,118 @@ public final class PathLogic {
 
     /** What to do now. */
     public Steps step(Plan plan, Observed observed, long now) {
-        var routes = new TreeMap<String, Planned<IpResource>>();
+        var actions = new ArrayList<PathAction>();
+        silent.step(plan, observed, now);
+        var unanswering = silent.peers();
+        relays.step(plan, observed, unanswering, now, actions);
         var left = new TreeMap<String, String>();
         var carrying = new HashSet<String>();
-        for (var peer : plan.peers().values()) {
-            if (peer.daemon() == Daemon.DIRECT) {
-                var carried = carried(plan, peer, observed, now, left);
-                if (!carried.isEmpty() && carries(plan, peer, carried, observed)) {
-                    carrying.add(peer.name());
-                }
-                var why = new Reason("direct path answers; " + peer.reason().rule(), List.of());
-                carried.forEach(route -> routes.put(route.key(), new Planned<>(route, why)));
-            } else if (Tunnels.with(peer, observed.relay()).stand()) {
-                var why = new Reason("its tunnel stands; " + peer.reason().rule(), List.of());
-                routesTo(peer).forEach(route -> routes.put(route.key(), new Planned<>(route, why)));
-            }
-            if (Tunnels.with(peer, observed.of(peer.daemon())).stand()
-                    && !isUnsettled(plan, peer, observed)) {
-                probeRoutes(plan, peer).forEach(route -> routes.put(route.key(), route(route)));
-            }
-        }
-        silent.step(plan, observed, now);
-        var actions = tunnels.step(plan, observed, peer -> hasSucceeded(peer, observed, now), now);
-        notePaths(plan, observed, carrying, now);
+        var routes = routes(plan, observed, now, left, carrying);
+        relays.stepEdges(plan, observed, carrying, now, actions);
+        var byEdge = relayByEdge(plan, observed, routes);
+        var punches = holes.step(plan, observed, isRelayUp(), now, actions);
+        actions.addAll(
+                tunnels.step(
+                        plan,
+                        observed,
+                        peer -> hasSucceeded(peer, observed, now),
+                        peer -> holes.rests(peer, now),
+                        now));
+        notePaths(plan, observed, carrying, byEdge, now);
         var asked = asking.step(plan, observed, carrying, now);
+        var blocked = udp.step(relays.connectors(), observed, unanswering, now);
+        var knocks = silent.knocks();
+        knocks.addAll(udp.knocks());
+        var errands =
+                new Errands(
+                        punches,
+                        mappings.step(plan, observed, unanswering, now),
+                        Mappings.askers(plan, observed),
+                        udp.doors(),
+                        tcpPort(plan));
+        var said =
+                Stream.<Payload>concat(
+                                Stream.ofNullable(relays.failover().held()),
+                                Stream.ofNullable(mappings.mapping()))
+                        .toList();
         return new Steps(
                 routes,
                 left,
                 actions,
-                silent.knocks(),
-                silent.peers(),
+                knocks,
+                unanswering,
                 asked,
                 asking.unanswered(),
-                tunnels.isDoubtful());
+                tunnels.isDoubtful(),
+                relays.failover().watched(),
+                errands,
+                said,
+                blocked,
+                relays.isSettled() && mappings.isSettled() && holes.isSettled());
+    }
+
+    private SortedMap<String, Planned<IpResource>> routes(
+            Plan plan,
+            Observed observed,
+            long now,
+            Map<String, String> left,
+            Set<String> carrying) {
+        var routes = new TreeMap<String, Planned<IpResource>>();
+        var connector = relays.connector();
+        for (var peer : plan.peers().values()) {
+            boolean stands = Tunnels.with(peer, observed).stand();
+            if (peer.daemon() == Daemon.DIRECT) {
+                var carried = carried(plan, peer, observed, now, left);
+                if (!carried.isEmpty()
+                        && (carried.size() == peer.routes().size() || !isRelayUp())) {
+                    carrying.add(peer.name());
+                }
+                lay(carried, "direct path answers", peer, routes);
+            } else if (stands && (connector == null || connector.peer().equals(peer.peer()))) {
+                lay(routesTo(peer), "its tunnel stands", peer, routes);
+            } else if (peer.detours().elsewhere()) {
+                lay(routesTo(peer), "it holds another connector", peer, routes);
+            }
+            if (stands && !isUnsettled(peer, observed)) {
+                probeRoutes(plan, peer).forEach(route -> routes.put(route.key(), route(route)));
+            }
+        }
+        return routes;
+    }
+
+    private static void lay(
+            List<PathRoute> some,
+            String because,
+            PeerPlan peer,
+            Map<String, Planned<IpResource>> routes) {
+        var why = new Reason(because + "; " + peer.reason().rule(), List.of());
+        some.forEach(route -> routes.put(route.key(), new Planned<>(route, why)));
+    }
+
+    /** The peers without a tunnel whose packets take that of an edge, for no connector is left. */
+    private Set<String> relayByEdge(
+            Plan plan, Observed observed, Map<String, Planned<IpResource>> routes) {
+        var edge = relays.edge();
+        var relayed = new HashSet<String>();
+        for (var peer : plan.peers().values()) {
+            if (edge != null
+                    && !peer.detours().byEdge().isEmpty()
+                    && !Tunnels.with(peer, observed).stand()) {
+                lay(
+                        peer.detours().byEdge(),
+                        "no connector is left, and %s relays".formatted(edge.name()),
+                        peer,
+                        routes);
+                relayed.add(peer.name());
+            }
+        }
+        return relayed;
+    }
+
+    private static int tcpPort(Plan plan) {
+        return Relays.isConnector(plan)
+                ? plan.peers().firstEntry().getValue().detours().tcpPort()
+                : 0;
     }
 
     /**
@@ -105,19 +191,16 @@ public final class PathLogic {
      * yet. The peer would send by it a moment before it stands here; without answers, it stays on
      * the relay.
      */
-    private boolean isUnsettled(Plan plan, PeerPlan peer, Observed observed) {
+    private boolean isUnsettled(PeerPlan peer, Observed observed) {
         var planned = peer.connection();
         return peer.daemon() == Daemon.DIRECT
                 && planned != null
-                && observed.direct().stream()
+                && observed.with(peer).stream()
                         .filter(Associations::isConnecting)
                         .filter(Association::initiator)
-                        .map(Association::connection)
-                        .anyMatch(name ->
-                                Associations.isWith(peer.name(), name)
-                                        && !name.equals(planned.name()))
+                        .anyMatch(each -> !each.connection().equals(planned.name()))
                 && routesTo(peer).stream().noneMatch(route -> stands(route, observed))
-                && isRelayUp(plan, observed);
+                && isRelayUp();
     }
 
     /** Probes take the tunnel's device before anything else does. */
@@ -155,8 +238,19 @@ public final class PathLogic {
     }
 
     /** Notes that a peer's daemon answered a knock. */
-    public void answered(Knock knock) {
+    public void answered(Knock knock, long now) {
         silent.answered(knock);
+        udp.answered(knock, now);
+    }
+
+    /** Notes that one of {@link Steps#watched} answered; true when the next step is due now. */
+    public boolean watched(IpAddress connector, long now) {
+        return relays.failover().answered(connector, now);
+    }
+
+    /** Notes an answer of one of {@link Errands#reflectors}; true when the next step is due now. */
+    public boolean reflected(Reflection seen) {
+        return mappings.reflected(seen);
     }
 
     /**
@@ -197,7 +291,7 @@ public final class PathLogic {
     private List<PathRoute> carried(
             Plan plan, PeerPlan peer, Observed observed, long now, Map<String, String> left) {
         var before = routesTo(peer).stream().filter(route -> stands(route, observed)).toList();
-        var tunnels = Tunnels.with(peer, observed.direct());
+        var tunnels = Tunnels.with(peer, observed);
         if (!tunnels.stand()) {
             probed.remove(peer.name());
             probes.forget(peer.address());
@@ -221,26 +315,28 @@ public final class PathLogic {
         if (tunnels.succeed()) {
             return routesTo(peer);
         }
-        return isRelayUp(plan, observed)
+        return isRelayUp()
                 ? before
                 : routesTo(peer).stream()
                         .filter(route -> before.contains(route) || tunnels.takeInPart(route))
                         .toList();
     }
 
-    /** Whether packets to a peer go by its direct tunnels: all, or what no relay takes. */
-    private static boolean carries(
-            Plan plan, PeerPlan peer, List<PathRoute> carried, Observed observed) {
-        return carried.size() == peer.routes().size() || !isRelayUp(plan, observed);
-    }
-
     /** Whether what was planned with a peer before is needed no more. */
     private boolean hasSucceeded(PeerPlan peer, Observed observed, long now) {
-        var tunnels = Tunnels.with(peer, observed.of(peer.daemon()));
-        return switch (peer.daemon()) {
-            case RELAY -> tunnels.succeed();
-            case DIRECT -> tunnels.succeed() && answers(peer, ANSWERS, now);
-        };
+        var tunnels = Tunnels.with(peer, observed);
+        var connection = Objects.requireNonNull(peer.connection());
+        if (peer.daemon() == Daemon.DIRECT) {
+            return tunnels.succeed() && answers(peer, ANSWERS, now);
+        }
+        if (connection.transit() == null
+                && tunnels.former().stream().anyMatch(each -> !each.transit().isEmpty())) {
+            return connection
+                    .initiator(); // The narrow child of before takes all that could prove it.
+        }
+        return tunnels.succeed()
+                && tunnels.own().stream()
+                        .anyMatch(each -> Associations.hasTransit(each, connection));
     }
 
     private boolean isProven(PeerPlan peer, long now) {
@@ -259,12 +355,13 @@ public final class PathLogic {
                 .anyMatch(relay -> probes.isSilent(silent.address(), relay.address(), now));
     }
 
-    private void notePaths(Plan plan, Observed observed, Set<String> carrying, long now) {
-        boolean relayUp = isRelayUp(plan, observed);
+    private void notePaths(
+            Plan plan, Observed observed, Set<String> carrying, Set<String> byEdge, long now) {
         var seen = new HashSet<String>();
         for (var peer : plan.peers().values()) {
             seen.add(peer.name());
-            var next = pathOf(peer, observed, carrying.contains(peer.name()), relayUp, now);
+            var relay = byEdge.contains(peer.name()) ? relays.edge() : relays.connector();
+            var next = pathOf(peer, observed, carrying.contains(peer.name()), relay, now);
             var known = paths.get(peer.name());
             paths.put(
                     peer.name(),
@@ -275,28 +372,39 @@ public final class PathLogic {
         probed.keySet().retainAll(seen);
     }
 
-    private static boolean isRelayUp(Plan plan, Observed observed) {
-        return plan.peers().values().stream()
-                .filter(peer -> peer.daemon() == Daemon.RELAY)
-                .anyMatch(peer -> Associations.carries(peer.name(), observed.relay()));
+    private boolean isRelayUp() {
+        return relays.connector() != null;
     }
 
     private static PeerPath pathOf(
-            PeerPlan peer, Observed observed, boolean carries, boolean relayUp, long now) {
+            PeerPlan peer, Observed observed, boolean carries, @Nullable PeerPlan relay, long now) {
         var connection = peer.connection();
-        var associations = observed.of(peer.daemon());
-        var standing = Tunnels.with(peer, associations).newest();
-        var way = wayOf(peer, !standing.isEmpty(), carries, relayUp);
+        var standing = Tunnels.with(peer, observed).newest();
+        var way = wayOf(peer, !standing.isEmpty(), carries, relay != null);
         boolean begun =
-                connection != null && !Associations.of(connection.name(), associations).isEmpty();
+                connection != null
+                        && !Associations.of(connection.name(), observed.with(peer)).isEmpty();
         var state = way != Way.NONE ? State.UP : begun ? State.CONNECTING : State.DOWN;
+        var course =
+                new PeerPath.Course(
+                        way == Way.RELAY && relay != null ? relay.name() : null,
+                        peer.daemon() == Daemon.RELAY
+                                && relay != null
+                                && !relay.peer().equals(peer.peer()),
+                        peer.daemon() == Daemon.RELAY
+                                && standing.stream()
+                                        .anyMatch(each ->
+                                                each.remoteAddress()
+                                                        .toInetAddress()
+                                                        .isLoopbackAddress()));
         return new PeerPath(
                 peer.name(),
                 state,
                 way,
                 standing.stream().map(Association::id).toList(),
                 standing.stream().flatMap(a -> a.children().stream()).map(c -> c.id()).toList(),
-                now);
+                now,
+                course);
     }
 
     private static Way wayOf(PeerPlan peer, boolean stands, boolean carries, boolean relayUp) {

@@ -3,6 +3,7 @@
 package io.selvedge.paths;
 
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * How packets go to a peer now.
@@ -15,14 +16,37 @@ public record PeerPath(
         Way way,
         List<Long> ikeIds,
         List<Long> childIds,
-        long sinceMillis) {
+        long sinceMillis,
+        Course course) {
     public PeerPath {
         ikeIds = List.copyOf(ikeIds);
         childIds = List.copyOf(childIds);
     }
 
+    /** One of which there is no more to say. */
+    public PeerPath(
+            String peer,
+            State state,
+            Way way,
+            List<Long> ikeIds,
+            List<Long> childIds,
+            long sinceMillis) {
+        this(peer, state, way, ikeIds, childIds, sinceMillis, Course.PLAIN);
+    }
+
+    /**
+     * What else there is to a path.
+     *
+     * @param relay the name of who relays; null while nobody does
+     * @param standby of a connector: whether another takes what is to be relayed
+     * @param tcp whether the tunnel goes by TCP
+     */
+    public record Course(@Nullable String relay, boolean standby, boolean tcp) {
+        public static final Course PLAIN = new Course(null, false, false);
+    }
+
     PeerPath since(long millis) {
-        return new PeerPath(peer, state, way, ikeIds, childIds, millis);
+        return new PeerPath(peer, state, way, ikeIds, childIds, millis, course);
     }
 
     boolean sameWay(PeerPath other) {

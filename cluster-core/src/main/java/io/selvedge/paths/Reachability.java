@@ -34,7 +34,7 @@ public record Reachability(SortedSet<Subject> peers, SortedMap<Subject, Sighting
             if (path != null && path.state() == PeerPath.State.UP) {
                 peers.add(peer.peer());
             }
-            var sighting = sighting(peer, observed.relay());
+            var sighting = sighting(peer, observed.with(peer));
             if (sighting != null) {
                 sightings.put(peer.peer(), sighting);
             }
@@ -53,6 +53,8 @@ public record Reachability(SortedSet<Subject> peers, SortedMap<Subject, Sighting
         return associations.stream()
                 .filter(each -> each.connection().equals(connection.name()))
                 .filter(each -> each.state() == Association.State.ESTABLISHED)
+                .filter(each ->
+                        each.remoteAddress().isOfUseToOthers()) // By TCP they come from loopback.
                 .reduce((_, newest) -> newest)
                 .map(each -> new Sighting(each.remoteAddress(), each.remotePort()))
                 .orElse(null);

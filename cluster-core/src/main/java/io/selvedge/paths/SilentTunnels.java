@@ -67,7 +67,7 @@ final class SilentTunnels {
         for (var peer : plan.peers().values()) {
             var connection = peer.connection();
             if (connection != null && connection.initiator()) {
-                for (var own : Associations.of(connection.name(), observed.of(peer.daemon()))) {
+                for (var own : Associations.of(connection.name(), observed.with(peer))) {
                     if (Associations.carries(own) || Associations.isConnecting(own)) {
                         var tunnel = new Tunnel(peer.daemon(), own.id());
                         seen.add(tunnel);
@@ -96,6 +96,9 @@ final class SilentTunnels {
         var knock = Knock.at(own);
         if (!connecting) {
             silent.add(peer.address());
+        }
+        if (peer.detours().punch() != null) {
+            return; // A NAT lets no knock in.
         }
         knocks.add(knock);
         long answered = answers.getOrDefault(knock, 0L);

@@ -3,10 +3,13 @@
 package io.selvedge.paths;
 
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload;
+import io.selvedge.model.Subject;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.Planned;
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -22,6 +25,10 @@ import java.util.TreeSet;
  * @param unanswered those from which, since the last look, nothing came back for what was sent
  * @param doubtful whether initiations fail again and again, so that what the machine holds is worth
  *     a look
+ * @param watched the fabric addresses of connectors that are compared with each other
+ * @param said what the node has to say of itself, where it knows
+ * @param blocked the connectors to reach by TCP
+ * @param settled whether nothing waits for time to pass
  */
 public record Steps(
         SortedMap<String, Planned<IpResource>> routes,
@@ -31,12 +38,20 @@ public record Steps(
         SortedSet<IpAddress> silent,
         SortedSet<IpAddress> asked,
         SortedSet<IpAddress> unanswered,
-        boolean doubtful) {
+        boolean doubtful,
+        SortedSet<IpAddress> watched,
+        Errands errands,
+        List<Payload> said,
+        Set<Subject> blocked,
+        boolean settled) {
     public Steps {
         knocks = Collections.unmodifiableSortedSet(new TreeSet<>(knocks));
         silent = Collections.unmodifiableSortedSet(new TreeSet<>(silent));
         asked = Collections.unmodifiableSortedSet(new TreeSet<>(asked));
         unanswered = Collections.unmodifiableSortedSet(new TreeSet<>(unanswered));
         actions = List.copyOf(actions);
+        watched = Collections.unmodifiableSortedSet(new TreeSet<>(watched));
+        said = List.copyOf(said);
+        blocked = Set.copyOf(blocked);
     }
 }

@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps one association for each planned connection: initiates what is missing, folds duplicates,
@@ -58,34 +57,20 @@ final class TunnelKeeping {
     private boolean doubtful;
     private long doubtedAt = Long.MIN_VALUE / 2;
 
-    /** When something may be tried next, the pause after that, and how often it was. */
-    private record Attempt(long notBefore, long pause, int tries) {
-        static Attempt after(@Nullable Attempt last, long now, long min, long max) {
-            long pause = last == null ? min : Math.min(2 * last.pause(), max);
-            return new Attempt(now + pause, pause, last == null ? 1 : last.tries() + 1);
-        }
-
-        /**
-         * With pauses that are an eighth of all the time since the first: a peer that does not know
-         * of the tunnel yet refuses at once, and will take it as soon as it does.
-         */
-        static Attempt soonAfter(@Nullable Attempt last, long now, long max) {
-            if (last == null) {
-                return after(null, now, RETRY_MIN_MILLIS, max);
-            }
-            long pause = Math.min(last.pause() + last.pause() / 8, max);
-            return new Attempt(now + pause, pause, last.tries() + 1);
-        }
-    }
-
     TunnelKeeping(SilentTunnels silent) {
         this.silent = silent;
     }
 
     /**
      * @param succeeded whether what was planned with a peer before is needed no more
+     * @param rests whether nothing is to be begun with a peer for now
      */
-    List<PathAction> step(Plan plan, Observed observed, Predicate<PeerPlan> succeeded, long now) {
+    List<PathAction> step(
+            Plan plan,
+            Observed observed,
+            Predicate<PeerPlan> succeeded,
+            Predicate<PeerPlan> rests,
+            long now) {
         doubtful = false;
         var actions = new ArrayList<PathAction>();
         var planned = new HashMap<String, PeerPlan>();
@@ -98,11 +83,11 @@ final class TunnelKeeping {
         endUnplanned(observed, planned, succeeded, now, actions);
         for (var peer : planned.values()) {
             var connection = Objects.requireNonNull(peer.connection());
-            var own = Associations.of(connection.name(), observed.of(peer.daemon()));
+            var own = Associations.of(connection.name(), observed.with(peer));
             foldDuplicates(peer.daemon(), connection, own, now, actions);
             endDead(peer.daemon(), connection, own, now, actions);
-            if (connection.initiator()) {
-                beginHiddenAnew(peer, observed.of(peer.daemon()), actions);
+            if (connection.initiator() && !rests.test(peer)) {
+                beginHiddenAnew(peer, observed, actions);
                 askForTheRest(peer.daemon(), connection, own, now, actions);
                 initiateWhenMissing(peer.daemon(), connection, own, now, actions);
             }
@@ -135,7 +120,7 @@ final class TunnelKeeping {
                     .filter(peer -> peer.daemon() == daemon)
                     .forEach(peer -> wanted.put(peer.name(), peer));
             var associations = observed.of(daemon);
-            var look = new FormerTunnels.Look(daemon, associations, wanted, succeeded, now);
+            var look = new FormerTunnels.Look(daemon, observed, wanted, succeeded, now);
             for (var association : associations) {
                 var name = Associations.peerOf(association.connection());
                 if (name != null && !planned.containsKey(association.connection())) {
@@ -149,8 +134,8 @@ final class TunnelKeeping {
     }
 
     private static void beginHiddenAnew(
-            PeerPlan peer, List<Association> associations, List<PathAction> actions) {
-        for (var hidden : FormerTunnels.hidden(peer, associations)) {
+            PeerPlan peer, Observed observed, List<PathAction> actions) {
+        for (var hidden : FormerTunnels.hidden(peer, observed)) {
             actions.add(terminate(peer.daemon(), hidden, "hidden by one of another plan"));
         }
     }
@@ -201,7 +186,7 @@ final class TunnelKeeping {
         }
         var last = renewals.get(name);
         for (var association : own) {
-            if (silent.isDead(daemon, association) && (last == null || now >= last.notBefore())) {
+            if (silent.isDead(daemon, association) && Attempt.isDue(last, now)) {
                 // To begin anew what does not come to stand costs no more than to go on with it.
                 var before = Associations.isConnecting(association) ? null : last;
                 var next = Attempt.after(before, now, RENEWAL_MIN_MILLIS, RENEWAL_MAX_MILLIS);
@@ -234,7 +219,7 @@ final class TunnelKeeping {
             }
             boolean oneFamily = Associations.isAccepted(association, connection);
             var last = completions.get(name);
-            if (last == null || now >= last.notBefore()) {
+            if (Attempt.isDue(last, now)) {
                 long max = oneFamily ? OTHER_FAMILY_MAX_MILLIS : RENEWAL_MAX_MILLIS;
                 completions.put(name, Attempt.after(last, now, RENEWAL_MIN_MILLIS, max));
                 if (last != null) {
@@ -260,9 +245,9 @@ final class TunnelKeeping {
         }
         boolean connecting = own.stream().anyMatch(Associations::isConnecting);
         var attempt = attempts.get(connection.name());
-        if (!connecting && (attempt == null || now >= attempt.notBefore())) {
+        if (!connecting && Attempt.isDue(attempt, now)) {
             long max = daemon == Daemon.RELAY ? RETRY_CONNECTOR_MILLIS : RETRY_MAX_MILLIS;
-            var next = Attempt.soonAfter(attempt, now, max);
+            var next = Attempt.soonAfter(attempt, now, RETRY_MIN_MILLIS, max);
             attempts.put(connection.name(), next);
             if (next.tries() % DOUBTFUL_ATTEMPTS == 0 && now - doubtedAt >= DOUBT_MILLIS) {
                 doubtful = true;
@@ -273,7 +258,7 @@ final class TunnelKeeping {
         }
     }
 
-    private static Terminate terminate(Daemon daemon, Association association, String why) {
+    static Terminate terminate(Daemon daemon, Association association, String why) {
         var cause = "association of %s: %s".formatted(association.connection(), why);
         return new Terminate(daemon, association.id(), association.connection(), cause);
     }

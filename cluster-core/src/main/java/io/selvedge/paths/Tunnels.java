@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths;
 
+import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IpResource.PathRoute;
 import io.selvedge.plan.PeerPlan;
 import java.util.ArrayList;
@@ -9,6 +10,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The associations with one peer, in one daemon, that carry. Of several that fit a packet the
@@ -20,11 +22,11 @@ import java.util.stream.Stream;
 record Tunnels(List<Association> own, List<Association> former) {
     private static final long NONE = 0;
 
-    static Tunnels with(PeerPlan peer, List<Association> associations) {
+    static Tunnels with(PeerPlan peer, Observed observed) {
         var connection = peer.connection();
         var own = new ArrayList<Association>();
         var former = new ArrayList<Association>();
-        for (var association : associations) {
+        for (var association : observed.with(peer)) {
             if (!Associations.carries(association)) {
                 continue;
             }
@@ -32,7 +34,7 @@ record Tunnels(List<Association> own, List<Association> former) {
                     && association.connection().equals(connection.name())
                     && Associations.isAccepted(association, connection)) {
                 own.add(association);
-            } else if (Associations.isWith(peer.name(), association.connection())) {
+            } else {
                 former.add(association);
             }
         }
@@ -41,6 +43,20 @@ record Tunnels(List<Association> own, List<Association> former) {
 
     boolean stand() {
         return !own.isEmpty() || !former.isEmpty();
+    }
+
+    Stream<Association> all() {
+        return Stream.concat(own.stream(), former.stream());
+    }
+
+    /**
+     * The number of the newest child that is for more than the two ends; zero when there is none.
+     */
+    long widest(@Nullable IpAddress address) {
+        return all().flatMap(each -> each.wide(address).stream())
+                .mapToLong(Association.Child::id)
+                .max()
+                .orElse(NONE);
     }
 
     /** Those of the connection that is planned, else those that stand in for it. */
@@ -55,8 +71,7 @@ record Tunnels(List<Association> own, List<Association> former) {
 
     /** The id of the association that takes packets; zero when there is none. */
     long taking() {
-        return Stream.concat(own.stream(), former.stream())
-                .max(Comparator.comparingLong(Association::newestChild))
+        return all().max(Comparator.comparingLong(Association::newestChild))
                 .map(Association::id)
                 .orElse(NONE);
     }
@@ -71,10 +86,7 @@ record Tunnels(List<Association> own, List<Association> former) {
 
     /** How many packets all of them have seen, by one of their counters. */
     long packets(ToLongFunction<Association.Child> counter) {
-        return Stream.concat(own.stream(), former.stream())
-                .flatMap(each -> each.children().stream())
-                .mapToLong(counter)
-                .sum();
+        return all().flatMap(each -> each.children().stream()).mapToLong(counter).sum();
     }
 
     /** Whether packets came in through the planned connection, so that the peer holds it too. */

@@ -21,13 +21,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Puts into a filter the pairs of prefixes that may talk because of what their nodes are: every
  * node with the cloud, and the members of a Community with each other. The first rule gives the
- * reason. A connector relays, so it lets pass every pair that its two ends may have; another node
- * only its own.
+ * reason. A connector relays, so it lets pass every pair that its two ends may have; an edge that
+ * relays, those of its Communities; another node only its own.
  */
 final class Allowance {
     private final Subject self;
     private final View view;
     private final boolean relays;
+    private final boolean relaysMembers;
     private final SortedSet<Subject> touched;
     private final SortedMap<String, Planned<FilterResource>> filter;
     private final Map<Subject, @Nullable Party> parties = new HashMap<>();
@@ -44,6 +45,8 @@ final class Allowance {
         this.self = self;
         this.view = view;
         this.relays = relays;
+        var own = view.grant(self);
+        this.relaysMembers = relays || (own != null && own.payload().isRelay());
         this.touched = touched;
         this.filter = filter;
     }
@@ -103,13 +106,13 @@ final class Allowance {
             return;
         }
         var why = new Reason("community " + name, List.of(community.record()));
-        boolean everybody = relays || touched.contains(self);
-        var here = members(name, relays ? touched : Set.of(self));
+        boolean everybody = relaysMembers || touched.contains(self);
+        var here = members(name, relaysMembers ? touched : Set.of(self));
         var there = members(name, everybody ? community.payload().members() : touched);
         for (var a : here) {
             for (var b : there) {
                 int order = a.node().compareTo(b.node());
-                boolean again = relays && b.touched() && order > 0;
+                boolean again = relaysMembers && b.touched() && order > 0;
                 if (order != 0 && !again) {
                     meet(a, b, why);
                 }

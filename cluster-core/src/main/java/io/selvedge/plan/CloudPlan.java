@@ -6,28 +6,29 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import java.util.Collections;
 import java.util.List;
-import java.util.SortedSet;
-import java.util.TreeSet;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * What a node does for packets between cloud and edge, beside tunnels and filter.
  *
  * @param gateways its own addresses among pods that another CNI attaches, one of a family
- * @param connector those of the connector, where it is reached by that CNI
- * @param behind the prefixes that are reached by way of it
+ * @param connector those of the connectors, where these are reached by that CNI
+ * @param behind the prefixes that are reached by way of them: by which of these addresses, best
+ *     first
  */
 public record CloudPlan(
         List<IpAddress> gateways,
         List<IpAddress> connector,
-        SortedSet<Cidr> behind,
+        SortedMap<Cidr, List<IpAddress>> behind,
         HostTranslation hosts) {
 
     public static final CloudPlan NONE =
-            new CloudPlan(List.of(), List.of(), new TreeSet<>(), HostTranslation.NONE);
+            new CloudPlan(List.of(), List.of(), new TreeMap<>(), HostTranslation.NONE);
 
     public CloudPlan {
         gateways = List.copyOf(gateways);
         connector = List.copyOf(connector);
-        behind = Collections.unmodifiableSortedSet(new TreeSet<>(behind));
+        behind = Collections.unmodifiableSortedMap(new TreeMap<>(behind));
     }
 }

@@ -9,12 +9,13 @@ import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.Subject;
 import io.selvedge.plan.FilterResource.Pair;
 import java.util.List;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * Adds to a plan what joins edges with all nodes of the cloud (N2, N8). Beside another CNI only the
@@ -67,10 +68,10 @@ final class CloudPlanner {
                 }
             }
         }
-        connector().ifPresent(grant -> far.addAll(defaults.served(grant.podCidrs())));
+        connectors().forEach(grant -> far.addAll(defaults.served(grant.podCidrs())));
         var hosts =
                 new HostTranslation(own.podCidrs(), far, cloud.hosts(), hostsOf(own), List.of());
-        return new CloudPlan(List.of(), List.of(), new TreeSet<>(), hosts);
+        return new CloudPlan(List.of(), List.of(), new TreeMap<>(), hosts);
     }
 
     private CloudPlan ofCloud() {
@@ -88,19 +89,18 @@ final class CloudPlanner {
         addresses.values().retainAll(own.podCidrs().stream().map(Cidr::gateway).toList());
         if (!cloud.attaches(own)) {
             var hosts = new HostTranslation(own.podCidrs(), open, others, addresses, List.of());
-            return new CloudPlan(List.of(), List.of(), new TreeSet<>(), hosts);
+            return new CloudPlan(List.of(), List.of(), new TreeMap<>(), hosts);
         }
         edges.forEach(this::guard);
         var pods = defaults.served(cloud.pods());
         var gateways = cloud.probes(own);
         var hosts = new HostTranslation(pods, open, others, addresses, gateways);
         if (!own.isConnector()) {
-            return new CloudPlan(
-                    gateways, connector().map(cloud::probes).orElse(List.of()), open, hosts);
+            return new CloudPlan(gateways, probes(connectors()), behind(), hosts);
         }
         pods.forEach(cidr -> put(filter, new FilterResource.CloudPods(cidr), why));
         open.forEach(cidr -> put(filter, new FilterResource.OpenEdge(cidr), why));
-        return new CloudPlan(gateways, List.of(), new TreeSet<>(), hosts);
+        return new CloudPlan(gateways, List.of(), new TreeMap<>(), hosts);
     }
 
     private void guard(Believed<NodeGrant> edge) {
@@ -114,12 +114,40 @@ final class CloudPlanner {
         }
     }
 
+    /**
+     * Each edge is sought behind the connector by which it sends, so that answers come the same
+     * way.
+     */
+    private SortedMap<Cidr, List<IpAddress>> behind() {
+        var behind = new TreeMap<Cidr, List<IpAddress>>();
+        view.grants()
+                .forEach((node, grant) -> {
+                    var edge = grant.payload();
+                    if (edge.isEdge() && !edge.access().denied()) {
+                        var by =
+                                probes(
+                                        Connectors.leadingTo(node, view).stream()
+                                                .filter(each -> plan.peers().containsKey(each))
+                                                .map(this::grant));
+                        defaults.served(edge.podCidrs()).forEach(cidr -> behind.put(cidr, by));
+                    }
+                });
+        return behind;
+    }
+
+    private List<IpAddress> probes(Stream<NodeGrant> connectors) {
+        return connectors.flatMap(connector -> cloud.probes(connector).stream()).toList();
+    }
+
     /** Of a node that is none. */
-    private Optional<NodeGrant> connector() {
+    private Stream<NodeGrant> connectors() {
         return plan.peers().values().stream()
                 .filter(peer -> peer.kind() == PeerPlan.Kind.CONNECTOR)
-                .findFirst()
-                .map(peer -> TunnelEnd.granted(view, peer.peer()).says());
+                .map(peer -> grant(peer.peer()));
+    }
+
+    private NodeGrant grant(Subject node) {
+        return TunnelEnd.granted(view, node).says();
     }
 
     private static SortedMap<IpAddress, IpAddress> hostsOf(NodeGrant edge) {

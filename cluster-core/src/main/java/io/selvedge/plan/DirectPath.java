@@ -3,6 +3,7 @@
 package io.selvedge.plan;
 
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Mapping;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.PeerPlan.Via;
 import java.util.ArrayList;
@@ -16,9 +17,46 @@ import org.jspecify.annotations.Nullable;
  * @param initiator the one end that initiates
  * @param addresses underlay addresses of the other end, in order of preference
  */
-record DirectPath(Via via, Subject initiator, List<IpAddress> addresses, Reason reason) {
+record DirectPath(Via via, Subject initiator, List<IpAddress> addresses, int port, Reason reason) {
+    private DirectPath(Via via, Subject initiator, List<IpAddress> addresses, Reason reason) {
+        this(via, initiator, addresses, IpsecResource.Connection.IKE_PORT, reason);
+    }
 
-    /** The best direct path, or null when the relay is all there is. */
+    /**
+     * Through two NATs (N5); null unless both know their mappings, and one of these holds for
+     * others too. The end whose port is harder to foresee initiates: the other's NAT may let it in
+     * by its address.
+     */
+    static @Nullable DirectPath punched(TunnelEnd a, TunnelEnd b) {
+        var ofA = a.mapping();
+        var ofB = b.mapping();
+        if (ofA == null
+                || ofB == null
+                || a.says().site().equals(b.says().site())
+                || (ofA.payload().varies() && ofB.payload().varies())) {
+            return null;
+        }
+        int order = Integer.compare(hardness(ofA.payload()), hardness(ofB.payload()));
+        boolean byA = order == 0 ? a.node().compareTo(b.node()) < 0 : order > 0;
+        var at = (byA ? ofB : ofA).payload();
+        var rule =
+                "both are behind NAT; %s is mapped to %s port %d"
+                        .formatted((byA ? b : a).says().name(), at.address(), at.port());
+        var records =
+                byA ? List.of(ofA.record(), ofB.record()) : List.of(ofB.record(), ofA.record());
+        return new DirectPath(
+                Via.DIRECT,
+                (byA ? a : b).node(),
+                List.of(at.address()),
+                at.port(),
+                new Reason(rule, records));
+    }
+
+    private static int hardness(Mapping mapping) {
+        return mapping.varies() ? 2 : mapping.port() == IpsecResource.Connection.NAT_PORT ? 0 : 1;
+    }
+
+    /** The best direct path, or null when it would take holes in two NATs. */
     static @Nullable DirectPath between(TunnelEnd a, TunnelEnd b) {
         boolean ordered = a.node().compareTo(b.node()) <= 0;
         var low = ordered ? a : b;

@@ -20,6 +20,7 @@ public sealed interface FilterResource extends Resource {
      * @param clusterPort TCP port of the Akka cluster, between fabric addresses
      * @param apiPort TCP port of the authority's API, between fabric addresses; 0 where none is
      *     open
+     * @param oneWay whether answers to what it relays may go by another connector
      */
     record Skeleton(
             SortedSet<String> tunnelDevices,
@@ -27,7 +28,8 @@ public sealed interface FilterResource extends Resource {
             int controlPort,
             int gatewayPort,
             int clusterPort,
-            int apiPort)
+            int apiPort,
+            boolean oneWay)
             implements FilterResource {
         public Skeleton {
             tunnelDevices = Collections.unmodifiableSortedSet(new TreeSet<>(tunnelDevices));
@@ -37,13 +39,14 @@ public sealed interface FilterResource extends Resource {
         @Override
         public String key() {
             return "skeleton tunnel %s local %s control %d gateway %d cluster %d api %d"
-                    .formatted(
-                            String.join(",", tunnelDevices),
-                            String.join(",", localDevices),
-                            controlPort,
-                            gatewayPort,
-                            clusterPort,
-                            apiPort);
+                            .formatted(
+                                    String.join(",", tunnelDevices),
+                                    String.join(",", localDevices),
+                                    controlPort,
+                                    gatewayPort,
+                                    clusterPort,
+                                    apiPort)
+                    + (oneWay ? " one-way" : "");
         }
     }
 

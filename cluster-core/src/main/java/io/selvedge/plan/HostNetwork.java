@@ -7,6 +7,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
@@ -37,10 +38,10 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
     public record Router(IpAddress address, String device) {}
 
     /**
-     * The plan of a cloud agent, with its edges behind whatever leads to the connector's own pods
+     * The plan of a cloud agent, with its edges behind whatever leads to a connector's own pods
      * (N8).
      *
-     * @param silent addresses of the connector that have stopped answering
+     * @param silent addresses of connectors that have stopped answering
      */
     public Plan routed(Plan plan, Set<IpAddress> silent) {
         var cloud = plan.cloud();
@@ -48,17 +49,31 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
             return plan;
         }
         var ip = new TreeMap<>(plan.ip());
+        var hops = new HashMap<IpAddress, IpResource.Hop>();
         for (var connector : cloud.connector()) {
             var hop = silent.contains(connector) ? null : hop(connector, cloud.gateways());
-            var why = new Reason("the cloud's own way to the connector's " + connector, List.of());
-            for (var to : cloud.behind()) {
-                if (hop != null && to.isV6() == connector.isV6()) {
-                    var route = new IpResource.EdgeRoute(to, hop);
-                    ip.remove(new IpResource.EdgeRoute(to, null).key());
-                    ip.put(route.key(), new Planned<>(route, why));
-                }
+            if (hop != null) {
+                hops.put(connector, hop);
             }
         }
+        cloud.behind()
+                .forEach((to, connectors) ->
+                        connectors.stream()
+                                .filter(connector ->
+                                        connector.isV6() == to.isV6()
+                                                && hops.containsKey(connector))
+                                .findFirst()
+                                .ifPresent(connector -> {
+                                    var route = new IpResource.EdgeRoute(to, hops.get(connector));
+                                    var why =
+                                            new Reason(
+                                                    "the cloud's own way to the connector's "
+                                                            + connector,
+                                                    List.of());
+                                    ip.remove(new IpResource.EdgeRoute(to, null).key());
+                                    ip.put(route.key(), new Planned<>(route, why));
+                                }));
+
         return plan.with(ip, plan.filter(), cloud);
     }
 

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** What Selvedge keeps loaded in the IKE daemon. Security associations are not among it. */
 public sealed interface IpsecResource extends Resource {
@@ -27,14 +28,17 @@ public sealed interface IpsecResource extends Resource {
     }
 
     /**
-     * How to speak IKE with one peer, with one child. Its name hashes all of it, so a changed
-     * connection is another connection: added beside the old one, which goes when the new stands.
+     * How to speak IKE with one peer, with one child or two. Its name hashes all of it, so a
+     * changed connection is another connection: added beside the old one, which goes when the new
+     * stands.
      *
      * @param localId the IKE identity (FQDN) of this node: its name
      * @param remoteAddresses where to initiate to, in order; empty: the peer comes to us, from
      *     anywhere
      * @param initiator whether this end initiates, and restarts what ends
      * @param localSelectors each must hold an address of this node (userspace ESP)
+     * @param transit the second child, for what the peer or this node relays; null where the first
+     *     is for that too, or nothing is relayed
      * @param name in the IKE daemon: the peer's, a hash of both keys, and one of everything
      */
     record Connection(
@@ -47,6 +51,7 @@ public sealed interface IpsecResource extends Resource {
             boolean initiator,
             SortedSet<Cidr> localSelectors,
             SortedSet<Cidr> remoteSelectors,
+            @Nullable Selectors transit,
             String name)
             implements IpsecResource {
         public Connection {
@@ -55,7 +60,7 @@ public sealed interface IpsecResource extends Resource {
             remoteSelectors = Collections.unmodifiableSortedSet(new TreeSet<>(remoteSelectors));
         }
 
-        /** A connection named by what it says. */
+        /** A connection with one child, named by what it says. */
         public Connection(
                 String localId,
                 IkeKey localKey,
@@ -76,6 +81,7 @@ public sealed interface IpsecResource extends Resource {
                     initiator,
                     localSelectors,
                     remoteSelectors,
+                    null,
                     remoteId
                             + "-"
                             + digest(localKey, remoteKey).substring(0, 8)
@@ -91,17 +97,67 @@ public sealed interface IpsecResource extends Resource {
                                     remoteSelectors));
         }
 
+        /** IKE's port; {@link #NAT_PORT} follows from it for NAT traversal (RFC 7296, 2.23). */
+        public static final int IKE_PORT = 500;
+
+        public static final int NAT_PORT = 4500;
+
+        /** This one, which has none yet, with a second child. */
+        public Connection with(@Nullable Selectors second) {
+            if (second == null) {
+                return this;
+            }
+            var rest = digest(name, second.local(), second.remote());
+            return new Connection(
+                    localId,
+                    localKey,
+                    remoteId,
+                    remoteKey,
+                    remoteAddresses,
+                    remotePort,
+                    initiator,
+                    localSelectors,
+                    remoteSelectors,
+                    second,
+                    name.substring(0, name.length() - rest.length()) + rest);
+        }
+
+        /** The same, begun at another place. */
+        Connection at(IpAddress address, int port) {
+            return new Connection(
+                            localId,
+                            localKey,
+                            remoteId,
+                            remoteKey,
+                            List.of(address),
+                            port,
+                            initiator,
+                            localSelectors,
+                            remoteSelectors)
+                    .with(transit);
+        }
+
+        /** The UDP ports that have to answer at {@link #remoteAddresses}. */
+        public List<Integer> remotePorts() {
+            return remotePort == IKE_PORT ? List.of(IKE_PORT, NAT_PORT) : List.of(remotePort);
+        }
+
         @Override
         public String key() {
             return "connection " + name();
         }
 
-        /** The name of its only child: a hash of the traffic selectors. */
+        /** The name of its first child: a hash of the traffic selectors. */
         public String child() {
             return "net-" + digest(localSelectors, remoteSelectors);
         }
 
-        /** Whether a child with these selectors carries all that this is for. */
+        /** The name of its second. */
+        public String transitChild() {
+            return "transit-" + digest(name);
+        }
+
+        /** Whether a child with these selectors carries all that its first is for. */
         public boolean isFor(SortedSet<Cidr> local, SortedSet<Cidr> remote) {
             return local.equals(localSelectors) && remote.equals(remoteSelectors);
         }
@@ -109,19 +165,32 @@ public sealed interface IpsecResource extends Resource {
         /** The same, or all of one family, as where the peer's machine has no other. */
         public boolean accepts(SortedSet<Cidr> local, SortedSet<Cidr> remote) {
             return isFor(local, remote)
-                    || isOfFamily(false, local, remote)
-                    || isOfFamily(true, local, remote);
+                    || new Selectors(localSelectors, remoteSelectors).accepts(local, remote);
+        }
+    }
+
+    /** What a child is for: packets from any prefix here to any there, and back (RFC 7296, 2.9). */
+    record Selectors(SortedSet<Cidr> local, SortedSet<Cidr> remote) {
+        public Selectors {
+            local = Collections.unmodifiableSortedSet(new TreeSet<>(local));
+            remote = Collections.unmodifiableSortedSet(new TreeSet<>(remote));
         }
 
-        private boolean isOfFamily(boolean v6, SortedSet<Cidr> local, SortedSet<Cidr> remote) {
-            return !local.isEmpty()
-                    && local.equals(ofFamily(localSelectors, v6))
-                    && remote.equals(ofFamily(remoteSelectors, v6));
+        /** Of what both ends have a family in common for: nothing else could pass. */
+        static Selectors meeting(SortedSet<Cidr> local, SortedSet<Cidr> remote) {
+            return new Selectors(ofFamilies(local, remote), ofFamilies(remote, local));
         }
 
-        private static SortedSet<Cidr> ofFamily(SortedSet<Cidr> selectors, boolean v6) {
-            return selectors.stream()
-                    .filter(cidr -> cidr.isV6() == v6)
+        /** Whether a child with these is for the same, or for all of one family of it. */
+        public boolean accepts(SortedSet<Cidr> here, SortedSet<Cidr> there) {
+            return !here.isEmpty()
+                    && here.equals(ofFamilies(local, here))
+                    && there.equals(ofFamilies(remote, here));
+        }
+
+        private static SortedSet<Cidr> ofFamilies(SortedSet<Cidr> some, SortedSet<Cidr> others) {
+            return some.stream()
+                    .filter(each -> others.stream().anyMatch(other -> other.isV6() == each.isV6()))
                     .collect(Collectors.toCollection(TreeSet::new));
         }
     }

@@ -36,7 +36,9 @@ record NodeBaseline(
                         ? cloud.cni() != Cni.SELVEDGE && machine.inCloud()
                         : cloud.attaches(own.payload());
         var defaults = beside && cloud.cni() == Cni.CALICO ? machine.besideCalico() : machine;
-        closed(settings, defaults, ip, filter);
+        boolean oneWay =
+                own != null && own.payload().isConnector() && settings.payload().hasStandby();
+        closed(settings, defaults, oneWay, ip, filter);
         if (beside) {
             besideAnotherCni(settings, own, defaults, ip);
         } else {
@@ -53,6 +55,9 @@ record NodeBaseline(
             }
             if (own.payload().isConnector()) {
                 relaying(settings, own, defaults, ip);
+            }
+            if (oneWay) {
+                amongOthers(settings, beside, ip);
             }
             paths(settings, own, defaults, ip);
             if (!beside && !own.payload().podCidrs().isEmpty()) {
@@ -73,6 +78,7 @@ record NodeBaseline(
     private static void closed(
             Believed<FabricSettings> settings,
             NodeDefaults defaults,
+            boolean oneWay,
             List<Planned<IpResource>> ip,
             List<Planned<FilterResource>> filter) {
         var closed = failClosed(settings);
@@ -95,7 +101,8 @@ record NodeBaseline(
                                 defaults.controlPort(),
                                 defaults.gatewayPort(),
                                 defaults.clusterPort(),
-                                defaults.apiPort()),
+                                defaults.apiPort(),
+                                oneWay),
                         closed));
 
         if (defaults.serves(says.fabricCidr())) {
@@ -212,6 +219,36 @@ record NodeBaseline(
             if (own.payload().podCidrs().stream().noneMatch(cluster::contains)) {
                 var address = new IpResource.Address(cluster.base(), defaults.ownDevice());
                 ip.add(new Planned<>(address, why));
+            }
+        }
+    }
+
+    /**
+     * The IKE daemon routes all that a child selects, and one to another connector selects
+     * everything: two would send each other for ever what neither can deliver. So only the routes
+     * of paths lead into tunnels.
+     */
+    private static void amongOthers(
+            Believed<FabricSettings> settings, boolean beside, List<Planned<IpResource>> ip) {
+        var why = new Reason("only paths lead to other connectors", List.of(settings.record()));
+        ip.add(
+                new Planned<>(
+                        new IpResource.RuleToMain(
+                                settings.payload().fabricCidr(), NodeDefaults.PAST_DAEMON_PRIORITY),
+                        why));
+        for (var cluster : settings.payload().clusterCidrs()) {
+            ip.add(
+                    new Planned<>(
+                            new IpResource.RuleToMain(cluster, NodeDefaults.PAST_DAEMON_PRIORITY),
+                            why));
+            if (beside) {
+                ip.add(
+                        new Planned<>(
+                                new IpResource.RuleToTable(
+                                        cluster.isV6(),
+                                        NodeDefaults.EDGE_TABLE,
+                                        NodeDefaults.PAST_DAEMON_PRIORITY - 1),
+                                why));
             }
         }
     }

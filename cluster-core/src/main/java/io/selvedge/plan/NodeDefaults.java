@@ -53,6 +53,11 @@ public record NodeDefaults(
      */
     public static final String BESIDE_CALICO = "dummy-selvedge";
 
+    /**
+     * The UDP port from which a node punches and asks for its mapping; the filter makes it IKE's.
+     */
+    public static final int STAND_IN_PORT = 4502;
+
     /** The name of the CNI network, which never changes on a node: host-local files by it. */
     public static final String NETWORK = "selvedge";
 
@@ -70,6 +75,10 @@ public record NodeDefaults(
 
     static final int EDGE_PRIORITY = 230;
     static final int PATH_PRIORITY = 210;
+
+    /** Behind the paths, and before the rule of the relay's IKE daemon. */
+    public static final int PAST_DAEMON_PRIORITY = 215;
+
     static final int PROBE_PRIORITY = 90;
 
     /** The kernel settings without which a node forwards nothing, or too much. */

@@ -28,10 +28,16 @@ public record PeerPlan(
         Via via,
         @Nullable Connection connection,
         List<IpResource.PathRoute> routes,
-        Reason reason) {
+        Reason reason,
+        Detours detours) {
     public PeerPlan {
         pods = List.copyOf(pods);
         routes = List.copyOf(routes);
+    }
+
+    /** The connection as it goes by UDP, whether or not that passes now. */
+    public @Nullable Connection overUdp() {
+        return detours.overUdp() == null ? connection : detours.overUdp();
     }
 
     /** What binds the two nodes. */

@@ -20,7 +20,6 @@ final class Peerings {
     private final View view;
     private final FabricSettings settings;
     private final SortedSet<Subject> backbone;
-    private final @Nullable Subject carrier;
 
     Peerings(Subject self, NodeGrant own, View view, FabricSettings settings) {
         this.self = self;
@@ -28,12 +27,6 @@ final class Peerings {
         this.view = view;
         this.settings = settings;
         this.backbone = view.backbone(self);
-        // Of several connectors, the first by subject carries the fabric.
-        this.carrier =
-                settings.connectors().keySet().stream()
-                        .filter(this::isConnector)
-                        .findFirst()
-                        .orElse(null);
     }
 
     boolean isConnector() {
@@ -46,9 +39,7 @@ final class Peerings {
             return view.grants().keySet();
         }
         var candidates = new TreeSet<>(backbone);
-        if (carrier != null) {
-            candidates.add(carrier);
-        }
+        candidates.addAll(settings.connectors().keySet());
         for (var name : own.communities()) {
             candidates.addAll(view.members(name));
         }
@@ -57,20 +48,16 @@ final class Peerings {
 
     /** The bond with another node; null when there is none. */
     @Nullable Peering with(Subject node) {
-        if (isConnector()) {
-            return self.equals(carrier) && view.grant(node) != null && !isConnector(node)
-                    ? Peering.CONNECTOR
-                    : null;
-        }
-        if (node.equals(carrier)) {
-            return Peering.CONNECTOR;
-        }
-        if (node.equals(self)
-                || isConnector(node)
-                || isOfAnotherCni(self)
-                || isOfAnotherCni(node)) {
+        if (node.equals(self)) {
             return null;
         }
+        if (isConnector() || isConnector(node)) {
+            return view.grant(node) == null ? null : Peering.CONNECTOR;
+        }
+        if (isOfAnotherCni(self) || isOfAnotherCni(node)) {
+            return null;
+        }
+
         for (var name : own.communities()) {
             var community = view.communities().get(name);
             if (community != null && view.isMember(self, name) && view.isMember(node, name)) {

@@ -100,9 +100,14 @@ final class Peers {
             look.addAll(standing.keySet());
         }
         var here =
-                bonds.isConnector()
-                        ? new TunnelEnd(self, own, null, null)
-                        : new TunnelEnd(self, own, view.endpoint(self), view.observation(self));
+                new TunnelEnd(
+                        self,
+                        own,
+                        view.endpoint(self),
+                        view.observation(self),
+                        view.mapping(self),
+                        List.of());
+
         var planner = new TunnelPlanner(settings, defaults);
         var news = new TreeMap<Subject, @Nullable Standing>();
         look.forEach(node -> look(planner, node, bonds.with(node), here, view, news));
@@ -129,7 +134,9 @@ final class Peers {
         var basis =
                 new Basis(
                         bond,
-                        anywhere ? here : new TunnelEnd(self, here.grant(), null, null),
+                        anywhere
+                                ? here
+                                : new TunnelEnd(self, here.grant(), null, null, null, List.of()),
                         anywhere ? TunnelEnd.of(view, node) : TunnelEnd.granted(view, node),
                         planner.settings());
         if (known == null || !known.basis().equals(basis)) {

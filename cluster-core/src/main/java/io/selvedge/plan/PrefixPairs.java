@@ -36,6 +36,7 @@ final class PrefixPairs {
     private @Nullable NodeBaseline ground;
     private boolean relays;
     private boolean beside;
+    private boolean relaysMembers;
 
     PrefixPairs(Subject self) {
         this.self = self;
@@ -56,7 +57,11 @@ final class PrefixPairs {
      */
     void update(View view, NodeGrant own, boolean beside, NodeBaseline ground, Changes changes) {
         changes.grants().forEach(this::note);
-        boolean anew = own.isConnector() != relays || beside != this.beside;
+        boolean anew =
+                own.isConnector() != relays
+                        || beside != this.beside
+                        || ((relaysMembers || own.isRelay()) && changes.grants().containsKey(self));
+        relaysMembers = own.isRelay();
         this.beside = beside;
         relays = own.isConnector();
         var touched = anew ? new TreeSet<>(view.grants().keySet()) : touched(changes);

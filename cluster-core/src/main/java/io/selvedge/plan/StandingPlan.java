@@ -87,7 +87,12 @@ public final class StandingPlan {
         if (settings.payload().cloud().equals(CloudNetwork.NONE)) {
             return bare;
         }
-        if (joined == null || parts != before || !changes.grants().isEmpty()) {
+        boolean moved =
+                settings.payload().hasStandby()
+                        && joined != null
+                        && !joined.cloud().connector().isEmpty()
+                        && !changes.sighted().isEmpty();
+        if (joined == null || parts != before || !changes.grants().isEmpty() || moved) {
             var next = new CloudPlanner(bare, view, settings, own.payload(), defaults).plan();
             joined = next.equals(joined) ? joined : next;
         }
@@ -108,7 +113,8 @@ public final class StandingPlan {
                         says.connectors(),
                         says.mtu(),
                         says.lanKey(),
-                        says.cloud()),
+                        says.cloud(),
+                        says.ports()),
                 believed.record());
     }
 

@@ -5,10 +5,12 @@ package io.selvedge.plan;
 import io.selvedge.fabric.trust.View;
 import io.selvedge.fabric.trust.View.Believed;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.Mapping;
 import io.selvedge.model.Payload.Endpoint;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Observation;
 import io.selvedge.model.Subject;
+import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -21,17 +23,23 @@ record TunnelEnd(
         Subject node,
         Believed<NodeGrant> grant,
         @Nullable Believed<Endpoint> endpoint,
-        @Nullable Believed<Observation> observation) {
-
+        @Nullable Believed<Observation> observation,
+        @Nullable Believed<Mapping> mapping,
+        List<Subject> connectors) {
     /** An end that somebody may look for anywhere. */
     static TunnelEnd of(View view, Subject node) {
         return new TunnelEnd(
-                node, grantOf(view, node), view.endpoint(node), view.observation(node));
+                node,
+                grantOf(view, node),
+                view.endpoint(node),
+                view.observation(node),
+                view.mapping(node),
+                List.of());
     }
 
     /** An end whose whereabouts do not matter, because the settings name the way. */
     static TunnelEnd granted(View view, Subject node) {
-        return new TunnelEnd(node, grantOf(view, node), null, null);
+        return new TunnelEnd(node, grantOf(view, node), null, null, null, view.connectorsOf(node));
     }
 
     NodeGrant says() {

@@ -8,14 +8,15 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.plan.IpResource.PathRoute;
 import io.selvedge.plan.IpsecResource.Connection;
+import io.selvedge.plan.IpsecResource.Selectors;
 import io.selvedge.plan.PeerPlan.Kind;
 import io.selvedge.plan.PeerPlan.Via;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -24,9 +25,6 @@ import org.jspecify.annotations.Nullable;
  * exchanged it gives the mirror image.
  */
 record TunnelPlanner(Believed<FabricSettings> settings, NodeDefaults defaults) {
-    /** IKE's port; 4500 follows from it for NAT traversal (RFC 7296). */
-    private static final int IKE_PORT = 500;
-
     PeerPlan plan(Peering bond, TunnelEnd here, TunnelEnd there) {
         return switch (bond.kind()) {
             case CONNECTOR -> viaConnector(bond, here, there);
@@ -35,26 +33,46 @@ record TunnelPlanner(Believed<FabricSettings> settings, NodeDefaults defaults) {
         };
     }
 
-    /** One end of the tunnel between a connector and another node, which initiates. */
+    /**
+     * One end of the tunnel between a connector and another node, which initiates. Where there are
+     * several, its first child is for the two alone, so that each connector can be probed, and what
+     * is relayed takes a second (N7).
+     */
     private PeerPlan viaConnector(Peering bond, TunnelEnd here, TunnelEnd there) {
         var fabric = settings.payload();
-        boolean initiator =
-                !(here.says().isConnector() && fabric.connectors().containsKey(here.node()));
-        var node = initiator ? here : there;
-        boolean controlAlone = fabric.cloud().attaches(node.says());
-        var its = controlAlone ? node.address() : node.prefixes();
+        boolean mesh = isConnector(here) && isConnector(there);
+        boolean initiator = mesh ? here.node().compareTo(there.node()) < 0 : isConnector(there);
+        boolean controlAlone = !mesh && fabric.cloud().attaches((initiator ? here : there).says());
+        boolean byOtherCni =
+                fabric.cloud().attaches(here.says()) && fabric.cloud().attaches(there.says());
+        var local = byOtherCni ? here.address() : here.prefixes();
+        var remote = byOtherCni ? there.address() : there.prefixes();
         var all = new TreeSet<Cidr>(controlAlone ? List.of() : fabric.clusterCidrs());
         all.add(fabric.fabricCidr());
-        List<IpAddress> addresses =
-                initiator ? fabric.connectors().getOrDefault(there.node(), List.of()) : List.of();
+        var wide =
+                Selectors.meeting(
+                        isConnector(here) ? all : local, isConnector(there) ? all : remote);
+        int port =
+                fabric.ports().udp() == 0 || !initiator
+                        ? Connection.IKE_PORT
+                        : fabric.ports().udp();
+        var at =
+                new Place(
+                        initiator
+                                ? fabric.connectors().getOrDefault(there.node(), List.of())
+                                : List.of(),
+                        port,
+                        initiator);
         var connection =
-                connection(
-                        here,
-                        there,
-                        addresses,
-                        initiator,
-                        initiator ? its : all,
-                        initiator ? all : its);
+                fabric.hasStandby()
+                        ? connection(here, there, at, Selectors.meeting(local, remote)).with(wide)
+                        : connection(here, there, at, wide);
+        boolean elsewhere =
+                fabric.hasStandby()
+                        && !isConnector(there)
+                        && there.connectors().stream()
+                                .anyMatch(each -> fabric.connectors().containsKey(each))
+                        && !there.connectors().contains(here.node());
         var records = List.of(settings.record(), here.grant().record(), there.grant().record());
         return peer(
                 bond.kind(),
@@ -62,8 +80,13 @@ record TunnelPlanner(Believed<FabricSettings> settings, NodeDefaults defaults) {
                 there,
                 Via.DIRECT,
                 connection,
-                routes(here, initiator ? all : its, defaults.relayDevice()),
-                new Reason(bond.rule(), records));
+                routes(here, isConnector(here) ? remote : all, defaults.relayDevice()),
+                new Reason(bond.rule(), records),
+                new Detours(elsewhere, null, fabric.ports().tcp(), null, false, List.of()));
+    }
+
+    private boolean isConnector(TunnelEnd end) {
+        return end.says().isConnector() && settings.payload().connectors().containsKey(end.node());
     }
 
     private PeerPlan direct(
@@ -73,53 +96,90 @@ record TunnelPlanner(Believed<FabricSettings> settings, NodeDefaults defaults) {
             TunnelEnd there,
             SortedSet<Cidr> remote) {
         var records = new LinkedHashSet<>(bond.records());
-        if (bond.kind() == Kind.BACKBONE) {
+        boolean community = bond.kind() == Kind.COMMUNITY;
+        if (!community) {
             records.addAll(List.of(here.grant().record(), there.grant().record()));
         }
-        var path = DirectPath.between(here, there);
+        var routes = routes(here, remote, defaults.directDevice());
+        var byEdge = community ? routes : List.<PathRoute>of();
+        var plain = DirectPath.between(here, there);
+        var path = plain == null && community ? DirectPath.punched(here, there) : plain;
         if (path == null) {
-            var rule = bond.rule() + "; no direct way known, so by relay";
-            var reason = new Reason(rule, List.copyOf(records));
-            return peer(bond.kind(), here, there, Via.RELAY, null, List.of(), reason);
+            var reason =
+                    new Reason(
+                            bond.rule() + "; no direct way known, so by relay",
+                            List.copyOf(records));
+            return peer(
+                    bond.kind(),
+                    here,
+                    there,
+                    Via.RELAY,
+                    null,
+                    List.of(),
+                    reason,
+                    new Detours(false, null, 0, null, false, byEdge));
         }
         boolean initiator = path.initiator().equals(here.node());
-        var addresses = initiator ? path.addresses() : List.<IpAddress>of();
+        var at =
+                initiator
+                        ? new Place(path.addresses(), path.port(), true)
+                        : new Place(List.of(), Connection.IKE_PORT, false);
+        var transit = community && plain != null ? relayed(here, there) : null;
+        var punch =
+                plain != null
+                        ? null
+                        : new Detours.Punch(
+                                Objects.requireNonNull(here.mapping()).payload(),
+                                Objects.requireNonNull(there.mapping()).payload());
         records.addAll(path.reason().records());
         return peer(
                 bond.kind(),
                 here,
                 there,
                 path.via(),
-                connection(here, there, addresses, initiator, local, remote),
-                routes(here, remote, defaults.directDevice()),
-                new Reason(bond.rule() + "; " + path.reason().rule(), List.copyOf(records)));
+                connection(here, there, at, Selectors.meeting(local, remote)).with(transit),
+                routes,
+                new Reason(bond.rule() + "; " + path.reason().rule(), List.copyOf(records)),
+                new Detours(
+                        false, punch, 0, null, transit != null && there.says().isRelay(), byEdge));
     }
 
-    /** Selects what both ends have a family in common for: nothing else could pass. */
+    /** What one of two edges relays for the other; null where neither does, or both. */
+    private @Nullable Selectors relayed(TunnelEnd here, TunnelEnd there) {
+        if (here.says().isRelay() == there.says().isRelay()) {
+            return null;
+        }
+        return here.says().isRelay()
+                ? Selectors.meeting(around(here), there.prefixes())
+                : Selectors.meeting(here.prefixes(), around(there));
+    }
+
+    /**
+     * The prefixes of the fabric in which an edge has an address: for others it could hold no
+     * child.
+     */
+    private SortedSet<Cidr> around(TunnelEnd relay) {
+        var around = new TreeSet<>(settings.payload().clusterCidrs());
+        around.removeIf(cluster -> relay.says().podCidrs().stream().noneMatch(cluster::contains));
+        around.add(settings.payload().fabricCidr());
+        return around;
+    }
+
+    /** Where a tunnel is begun; without addresses at the end that waits for it. */
+    private record Place(List<IpAddress> addresses, int port, boolean initiator) {}
+
     private static Connection connection(
-            TunnelEnd here,
-            TunnelEnd there,
-            List<IpAddress> addresses,
-            boolean initiator,
-            SortedSet<Cidr> local,
-            SortedSet<Cidr> remote) {
+            TunnelEnd here, TunnelEnd there, Place at, Selectors selectors) {
         return new Connection(
                 here.says().name(),
                 here.says().ikeKey(),
                 there.says().name(),
                 there.says().ikeKey(),
-                addresses,
-                IKE_PORT,
-                initiator,
-                meeting(local, remote),
-                meeting(remote, local));
-    }
-
-    /** Those of a family that the others have, too. */
-    private static SortedSet<Cidr> meeting(SortedSet<Cidr> some, SortedSet<Cidr> others) {
-        return some.stream()
-                .filter(each -> others.stream().anyMatch(other -> other.isV6() == each.isV6()))
-                .collect(Collectors.toCollection(TreeSet::new));
+                at.addresses(),
+                at.port(),
+                at.initiator(),
+                selectors.local(),
+                selectors.remote());
     }
 
     private PeerPlan peer(
@@ -129,7 +189,8 @@ record TunnelPlanner(Believed<FabricSettings> settings, NodeDefaults defaults) {
             Via via,
             @Nullable Connection connection,
             List<PathRoute> routes,
-            Reason reason) {
+            Reason reason,
+            Detours detours) {
         return new PeerPlan(
                 there.node(),
                 there.says().name(),
@@ -141,7 +202,8 @@ record TunnelPlanner(Believed<FabricSettings> settings, NodeDefaults defaults) {
                 via,
                 connection,
                 routes,
-                reason);
+                reason,
+                detours);
     }
 
     private List<PathRoute> routes(TunnelEnd here, SortedSet<Cidr> remote, String device) {

@@ -134,7 +134,7 @@ public final class Chronicle {
         var ends = new HashSet<String>();
         var connection = peer.connection();
         if (connection != null) {
-            observed.of(peer.daemon()).stream()
+            observed.with(peer).stream()
                     .filter(each -> each.connection().equals(connection.name()))
                     .filter(each -> each.state() == Association.State.ESTABLISHED)
                     .forEach(each -> ends.add(each.localAddress() + " " + each.remoteAddress()));

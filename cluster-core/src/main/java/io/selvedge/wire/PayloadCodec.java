@@ -8,10 +8,13 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.CloudAccess;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.ConnectorPorts;
+import io.selvedge.model.HeldConnectors;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Links;
 import io.selvedge.model.LocalPods;
+import io.selvedge.model.Mapping;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.RecordType;
@@ -22,14 +25,17 @@ import io.selvedge.wire.proto.CommunityProto;
 import io.selvedge.wire.proto.ConnectorProto;
 import io.selvedge.wire.proto.EndpointProto;
 import io.selvedge.wire.proto.FabricSettingsProto;
+import io.selvedge.wire.proto.HeldConnectorsProto;
 import io.selvedge.wire.proto.LinksProto;
 import io.selvedge.wire.proto.LocalPodsProto;
+import io.selvedge.wire.proto.MappingProto;
 import io.selvedge.wire.proto.NodeGrantProto;
 import io.selvedge.wire.proto.ObservationProto;
 import io.selvedge.wire.proto.RevocationProto;
 import io.selvedge.wire.proto.RosterProto;
 import io.selvedge.wire.proto.ServiceSpecProto;
 import io.selvedge.wire.proto.TrustBundleProto;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -58,6 +64,8 @@ final class PayloadCodec {
                     case ServiceSpec service -> ServiceCodec.service(service);
                     case LocalPods pods -> ServiceCodec.pods(pods);
                     case Links links -> ServiceCodec.links(links);
+                    case HeldConnectors held -> held(held);
+                    case Mapping mapping -> mapping(mapping);
                 };
         return Bytes.of(proto.toByteArray());
     }
@@ -76,6 +84,8 @@ final class PayloadCodec {
             case 9 -> ServiceCodec.service(ServiceSpecProto.parseFrom(bytes));
             case 10 -> ServiceCodec.pods(LocalPodsProto.parseFrom(bytes));
             case 11 -> ServiceCodec.links(LinksProto.parseFrom(bytes));
+            case 12 -> held(HeldConnectorsProto.parseFrom(bytes));
+            case 13 -> mapping(MappingProto.parseFrom(bytes));
             default -> null;
         };
     }
@@ -88,6 +98,8 @@ final class PayloadCodec {
                         .addAllServiceCidrs(WireFields.cidrs(settings.serviceCidrs()))
                         .setFabricCidr(WireFields.cidr(settings.fabricCidr()))
                         .setMtu(settings.mtu())
+                        .setConnectorUdpPort(settings.ports().udp())
+                        .setConnectorTcpPort(settings.ports().tcp())
                         .setLanKey(WireFields.string(settings.lanKey()));
         var cloud = settings.cloud();
         proto.setCloudCni(cloud.cni() == Cni.SELVEDGE ? "" : cloud.cni().toString())
@@ -120,7 +132,18 @@ final class PayloadCodec {
                 connectors(proto.getConnectorsList()),
                 WireFields.number("settings.mtu", proto.getMtu(), MTU_MIN, 0xffff),
                 lanKey,
-                cloud(proto));
+                cloud(proto),
+                new ConnectorPorts(
+                        WireFields.number(
+                                "settings.connector_udp_port",
+                                proto.getConnectorUdpPort(),
+                                0,
+                                0xffff),
+                        WireFields.number(
+                                "settings.connector_tcp_port",
+                                proto.getConnectorTcpPort(),
+                                0,
+                                0xffff)));
     }
 
     private static CloudNetwork cloud(FabricSettingsProto proto) throws MalformedRecord {
@@ -268,5 +291,34 @@ final class PayloadCodec {
                 WireFields.address("observation.address", proto.getAddress()),
                 WireFields.number("observation.port", proto.getPort(), 1, 0xffff),
                 proto.getBehindNat());
+    }
+
+    private static HeldConnectorsProto held(HeldConnectors held) {
+        return HeldConnectorsProto.newBuilder()
+                .addAllConnectors(held.connectors().stream().map(Subject::toString).toList())
+                .build();
+    }
+
+    private static Payload held(HeldConnectorsProto proto) throws MalformedRecord {
+        var connectors = new ArrayList<Subject>();
+        for (var each : proto.getConnectorsList()) {
+            connectors.add(WireFields.subject("held.connectors", each));
+        }
+        return WireFields.checked("held.connectors", () -> new HeldConnectors(connectors));
+    }
+
+    private static MappingProto mapping(Mapping mapping) {
+        return MappingProto.newBuilder()
+                .setAddress(WireFields.string(mapping.address().bytes()))
+                .setPort(mapping.port())
+                .setVaries(mapping.varies())
+                .build();
+    }
+
+    private static Payload mapping(MappingProto proto) throws MalformedRecord {
+        return new Mapping(
+                WireFields.address("mapping.address", proto.getAddress()),
+                WireFields.number("mapping.port", proto.getPort(), 1, 0xffff),
+                proto.getVaries());
     }
 }

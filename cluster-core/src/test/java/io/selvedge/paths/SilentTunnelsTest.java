@@ -39,7 +39,7 @@ class SilentTunnelsTest {
     @Test
     void aTunnelThatAnswersIsLeftAlone() {
         for (int second = 0; second < 60; second++) {
-            logic.answered(DOOR);
+            logic.answered(DOOR, 0);
             var steps = second(second);
             assertThat(steps.actions()).isEmpty();
             assertThat(steps.knocks()).isEmpty();
@@ -70,7 +70,7 @@ class SilentTunnelsTest {
         }
         var actions = new ArrayList<PathAction>();
         for (int second = 0; second < 5; second++) {
-            logic.answered(DOOR);
+            logic.answered(DOOR, 0);
             actions.addAll(second(0).actions());
         }
         assertThat(actions)
@@ -89,10 +89,10 @@ class SilentTunnelsTest {
         for (int second = 0; second < 20; second++) {
             second(0);
         }
-        logic.answered(DOOR);
+        logic.answered(DOOR, 0);
         second(0);
         for (int second = 0; second < 20; second++) {
-            logic.answered(DOOR);
+            logic.answered(DOOR, 0);
             assertThat(second(1 + second).actions()).isEmpty();
         }
     }
@@ -101,7 +101,7 @@ class SilentTunnelsTest {
     void whatStaysSilentAfterARenewalIsNotRenewedAgainAndAgain() {
         int ends = 0;
         for (int second = 0; second < 60; second++) {
-            logic.answered(DOOR);
+            logic.answered(DOOR, 0);
             ends += second(0).actions().size();
         }
         assertThat(ends).as("after 4, 9, 19 and 39 s").isEqualTo(4);
@@ -111,7 +111,7 @@ class SilentTunnelsTest {
     void whatDoesNotComeToStandIsBegunAnewWhenKnocksAreAnswered() {
         var ends = new ArrayList<PathAction>();
         for (int second = 0; second < 13; second++) {
-            logic.answered(DOOR);
+            logic.answered(DOOR, 0);
             now += 1_000;
             ends.addAll(step(tunnel(Association.State.CONNECTING, 0)).actions());
         }

@@ -6,6 +6,7 @@ import io.selvedge.fabric.record.Statement;
 import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.Header;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
@@ -81,11 +82,16 @@ public final class Fabrics {
     }
 
     public static IpAddress underlay(int number) {
-        return IpAddress.parse("10.99.%d.2".formatted(number));
+        return IpAddress.parse("10.99.%d.2".formatted(octet(number)));
     }
 
     public static Cidr pods(int number) {
-        return Cidr.parse("10.244.%d.0/24".formatted(number));
+        return Cidr.parse("10.244.%d.0/24".formatted(octet(number)));
+    }
+
+    /** Nodes beyond 255 share theirs, and are not for one fabric. */
+    private static int octet(int number) {
+        return Math.min(number, 255);
     }
 
     /** The records of a fabric with these edges and Communities (of node numbers). */
@@ -107,6 +113,54 @@ public final class Fabrics {
         edges.forEach(edge -> fabric.node(edge, false));
         fabric.communities.forEach(fabric::community);
         return fabric.statements;
+    }
+
+    /** The same fabric, where an edge is a second connector, and all take TCP at 443. */
+    public static List<Statement> withConnector(int number, List<Statement> statements) {
+        return statements.stream()
+                .map(said ->
+                        new Statement(
+                                said.header(),
+                                switch (said.payload()) {
+                                    case Payload.FabricSettings was -> {
+                                        var connectors = new TreeMap<>(was.connectors());
+                                        connectors.put(subject(number), List.of(underlay(number)));
+                                        yield new Payload.FabricSettings(
+                                                was.cluster(),
+                                                was.clusterCidrs(),
+                                                was.serviceCidrs(),
+                                                was.fabricCidr(),
+                                                connectors,
+                                                was.mtu(),
+                                                was.lanKey(),
+                                                was.cloud(),
+                                                new ConnectorPorts(0, 443));
+                                    }
+                                    case Payload.NodeGrant was
+                                            when said.header().subject().equals(subject(number)) ->
+                                            new Payload.NodeGrant(
+                                                    was.name(),
+                                                    new TreeSet<>(
+                                                            List.of(Role.AGENT, Role.CONNECTOR)),
+                                                    was.site(),
+                                                    "",
+                                                    "",
+                                                    was.fabricAddress(),
+                                                    was.podCidrs(),
+                                                    was.publicAddresses(),
+                                                    was.communities(),
+                                                    was.backbone(),
+                                                    was.recordKey(),
+                                                    was.ikeKey());
+                                    default -> said.payload();
+                                }))
+                .toList();
+    }
+
+    /** What a node says of itself. */
+    public static Statement word(int number, Payload payload) {
+        return statement(
+                subject(number), key(number), new Scope.OfNode(subject(number)), payload, 9_998);
     }
 
     public static View view(Collection<Statement> statements) {

@@ -81,14 +81,14 @@ class StandingPlanProperties {
     }
 
     @Test
-    void aConnectorTakesOverWhatAnotherCarried() {
+    void allHoldEveryConnectorAndGoOnWithoutOneThatEnds() {
         var all = new ArrayList<>(fabric());
         all.replaceAll(StandingPlanProperties::withNodeOneAsConnector);
         var view = Fabrics.view(all);
         var connector = new StandingPlan(Fabrics.subject(1), Fabrics.DEFAULTS);
         var edge = new StandingPlan(Fabrics.subject(3), Fabrics.DEFAULTS);
-        assertThat(connector.next(view).peers()).isEmpty();
-        assertThat(edge.next(view).peers()).containsKey(Fabrics.subject(0));
+        assertThat(connector.next(view).peers()).hasSize(NODES - 1);
+        assertThat(edge.next(view).peers()).containsKeys(Fabrics.subject(0), Fabrics.subject(1));
         var after = view.update(Map.of(new Scope.OfNode(Fabrics.subject(0)), List.of()));
         assertThat(connector.next(after).peers()).hasSize(NODES - 2);
         assertThat(connector.next(after)).isEqualTo(Fabrics.plan(1, after));

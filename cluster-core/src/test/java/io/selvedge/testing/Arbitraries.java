@@ -11,11 +11,13 @@ import static net.jqwik.api.Arbitraries.strings;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.HeldConnectors;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Limits;
 import io.selvedge.model.Links;
 import io.selvedge.model.LocalPods;
+import io.selvedge.model.Mapping;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.Role;
@@ -46,7 +48,23 @@ public final class Arbitraries {
                     Map.entry(Payload.Roster.class, any(rosters())),
                     Map.entry(ServiceSpec.class, any(services())),
                     Map.entry(LocalPods.class, any(localPods())),
-                    Map.entry(Links.class, any(links())));
+                    Map.entry(Links.class, any(links())),
+                    Map.entry(
+                            HeldConnectors.class,
+                            any(
+                                    subjects()
+                                            .list()
+                                            .ofMaxSize(HeldConnectors.MAX)
+                                            .map(HeldConnectors::new))),
+                    Map.entry(
+                            Mapping.class,
+                            any(
+                                    observations()
+                                            .map(seen ->
+                                                    new Mapping(
+                                                            seen.address(),
+                                                            seen.port(),
+                                                            seen.behindNat())))));
 
     private Arbitraries() {}
 

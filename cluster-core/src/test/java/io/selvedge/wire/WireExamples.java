@@ -6,12 +6,14 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.Cause;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudAccess;
+import io.selvedge.model.HeldConnectors;
 import io.selvedge.model.Hlc;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Limits;
 import io.selvedge.model.Links;
 import io.selvedge.model.LocalPods;
+import io.selvedge.model.Mapping;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.TrustBundle.Authority;
 import io.selvedge.model.RecordKey;
@@ -60,7 +62,9 @@ final class WireExamples {
                                                 new Version(1, 3),
                                                 1_798_000_000))),
                         true),
-                new Links(new TreeMap<>(Map.of(EDGE1, 3))));
+                new Links(new TreeMap<>(Map.of(EDGE1, 3))),
+                new HeldConnectors(List.of(EDGE1)),
+                new Mapping(address("203.0.113.7"), 14500, true));
     }
 
     private static Payload trustBundle() {

@@ -9,6 +9,7 @@ import io.selvedge.actors.publication.Publication;
 import io.selvedge.fabric.record.Signer;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.FabricSettings;
@@ -64,7 +65,8 @@ final class FabricPublisher {
                 connectors(state, intent),
                 MTU,
                 Bytes.EMPTY,
-                Objects.requireNonNullElse(intent.cloud(), CloudNetwork.NONE));
+                Objects.requireNonNullElse(intent.cloud(), CloudNetwork.NONE),
+                Objects.requireNonNullElse(intent.ports(), ConnectorPorts.USUAL));
     }
 
     private static SortedMap<Subject, List<IpAddress>> connectors(

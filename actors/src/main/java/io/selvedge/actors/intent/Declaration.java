@@ -4,6 +4,7 @@ package io.selvedge.actors.intent;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Intent.PodPool;
 import io.selvedge.model.IpAddress;
@@ -135,7 +136,8 @@ public sealed interface Declaration {
             @Nullable Located<Cidr> fabricCidr,
             List<Connector> connectors,
             Cni cni,
-            NodeCidrs nodeCidrs)
+            NodeCidrs nodeCidrs,
+            ConnectorPorts ports)
             implements Declaration {
         @Override
         public String title() {
@@ -156,6 +158,7 @@ public sealed interface Declaration {
                     values(podPools),
                     cni,
                     nodeCidrs,
+                    ports,
                     fabricCidr == null ? null : fabricCidr.value(),
                     connectors.stream().map(Connector::content).collect(Collectors.toSet()));
         }

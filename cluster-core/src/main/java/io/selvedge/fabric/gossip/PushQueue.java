@@ -75,7 +75,7 @@ final class PushQueue {
             case 6 -> MOST_URGENT; // Revocation
             case 1, 7 -> 1; // FabricSettings, TrustBundle
             case 2, 3, 8 -> 2; // NodeGrant, Community, Roster
-            case 4 -> 3; // Endpoint
+            case 4, 12, 13 -> 3; // Endpoint, HeldConnectors, Mapping
             case 5 -> 4; // Observation
             case 10, 11 -> 4; // LocalPods, Links: not behind thousands of services
             case 9 -> 5; // ServiceSpec

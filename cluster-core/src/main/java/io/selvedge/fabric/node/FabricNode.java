@@ -18,6 +18,7 @@ import io.selvedge.fabric.service.ServiceReader;
 import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
@@ -279,7 +280,7 @@ public final class FabricNode {
         var grant = view.grant(node);
         return grant == null
                 ? new Gossip.Nearness("", false)
-                : new Gossip.Nearness(grant.payload().site(), grant.payload().hasAuthority());
+                : new Gossip.Nearness(grant.payload().site(), isHub(grant.payload()));
     }
 
     /** Says what it has to say of itself, when that may be news. */
@@ -413,7 +414,11 @@ public final class FabricNode {
         if (grant == null) {
             return null;
         }
-        return grant.payload().hasAuthority() ? Quota.CONNECTOR : Quota.NODE;
+        return isHub(grant.payload()) ? Quota.CONNECTOR : Quota.NODE;
+    }
+
+    private static boolean isHub(Payload.NodeGrant node) {
+        return node.hasAuthority() || node.isConnector();
     }
 
     /** Dead, or to be taken later. */

@@ -4,6 +4,9 @@ package io.selvedge.fabric.trust;
 
 import io.selvedge.fabric.record.Statement;
 import io.selvedge.fabric.trust.View.Believed;
+import io.selvedge.model.HeldConnectors;
+import io.selvedge.model.Mapping;
+import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Endpoint;
 import io.selvedge.model.Payload.Observation;
 import io.selvedge.model.Scope;
@@ -17,21 +20,27 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where nodes are, as far as it is believed: their own endpoints, and of the observations by
- * connectors that of the first connector. Not changed once others see it.
+ * Where nodes are, as far as it is believed: their own endpoints, mappings and connectors, and of
+ * the observations by connectors that of the first that they hold. Not changed once others see it.
  */
 final class Sightings {
     private final TreeMap<Subject, Believed<Endpoint>> endpoints;
     private final TreeMap<Subject, Believed<Observation>> observations;
+    private final TreeMap<Subject, Believed<Mapping>> mappings;
+    private final TreeMap<Subject, Believed<HeldConnectors>> connectors;
 
     Sightings() {
         endpoints = new TreeMap<>();
         observations = new TreeMap<>();
+        mappings = new TreeMap<>();
+        connectors = new TreeMap<>();
     }
 
     private Sightings(Sightings other) {
         endpoints = new TreeMap<>(other.endpoints);
         observations = new TreeMap<>(other.observations);
+        mappings = new TreeMap<>(other.mappings);
+        connectors = new TreeMap<>(other.connectors);
     }
 
     /** With what is held of these nodes read anew. */
@@ -45,6 +54,8 @@ final class Sightings {
             var said = held.getOrDefault(new Scope.OfNode(node), List.of());
             put(next.endpoints, node, endpointOf(node, said, grants, overlay));
             put(next.observations, node, observationOf(node, said, grants, overlay));
+            put(next.mappings, node, mappingOf(node, said, grants, overlay));
+            put(next.connectors, node, ownWord(HeldConnectors.class, node, said, grants));
         }
         return next;
     }
@@ -53,6 +64,8 @@ final class Sightings {
     SortedSet<Subject> changedSince(Sightings before) {
         var changed = Lockstep.differing(before.endpoints, endpoints);
         changed.addAll(Lockstep.differing(before.observations, observations));
+        changed.addAll(Lockstep.differing(before.mappings, mappings));
+        changed.addAll(Lockstep.differing(before.connectors, connectors));
         return changed;
     }
 
@@ -62,6 +75,14 @@ final class Sightings {
 
     @Nullable Believed<Observation> observation(Subject node) {
         return observations.get(node);
+    }
+
+    @Nullable Believed<Mapping> mapping(Subject node) {
+        return mappings.get(node);
+    }
+
+    @Nullable Believed<HeldConnectors> connectors(Subject node) {
+        return connectors.get(node);
     }
 
     private static <V> void put(Map<Subject, V> map, Subject node, @Nullable V value) {
@@ -86,8 +107,36 @@ final class Sightings {
                 .orElse(null);
     }
 
+    private static @Nullable Believed<Mapping> mappingOf(
+            Subject node, List<Statement> said, Grants grants, Overlay overlay) {
+        var word = ownWord(Mapping.class, node, said, grants);
+        return word != null
+                        && !word.payload().address().isV6()
+                        && word.payload().address().isOfUseToOthers()
+                        && !overlay.covers(word.payload().address())
+                ? word
+                : null;
+    }
+
+    private static <P extends Payload> @Nullable Believed<P> ownWord(
+            Class<P> kind, Subject node, List<Statement> said, Grants grants) {
+        return said.stream()
+                .filter(statement -> kind.isInstance(statement.payload()))
+                .filter(statement -> node.equals(author(statement, node, grants)))
+                .max(Comparator.comparing(statement -> statement.header().version()))
+                .map(statement ->
+                        Believed.of(
+                                kind.cast(statement.payload()), node, statement.header().version()))
+                .orElse(null);
+    }
+
     private static @Nullable Believed<Observation> observationOf(
             Subject node, List<Statement> said, Grants grants, Overlay overlay) {
+        var held = ownWord(HeldConnectors.class, node, said, grants);
+        var order =
+                Comparator.<Subject, Boolean>comparing(
+                                each -> held != null && !held.payload().connectors().contains(each))
+                        .thenComparing(Comparator.naturalOrder());
         Subject first = null;
         Believed<Observation> believed = null;
         for (var statement : said) {
@@ -98,7 +147,7 @@ final class Sightings {
                 if (author != null
                         && grant != null
                         && grant.payload().isConnector()
-                        && (first == null || author.compareTo(first) < 0)) {
+                        && (first == null || order.compare(author, first) < 0)) {
                     first = author;
                     believed = Believed.of(says, node, statement.header().version());
                 }
@@ -118,7 +167,9 @@ final class Sightings {
     public boolean equals(Object other) {
         return other instanceof Sightings that
                 && endpoints.equals(that.endpoints)
-                && observations.equals(that.observations);
+                && observations.equals(that.observations)
+                && mappings.equals(that.mappings)
+                && connectors.equals(that.connectors);
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Links;
 import io.selvedge.model.LocalPods;
+import io.selvedge.model.Mapping;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Payload.Endpoint;
@@ -241,6 +242,19 @@ public final class View {
 
     public @Nullable Believed<Observation> observation(Subject node) {
         return sightings.observation(node);
+    }
+
+    public @Nullable Believed<Mapping> mapping(Subject node) {
+        return sightings.mapping(node);
+    }
+
+    /**
+     * The connectors that a node says it holds, the one by which it sends first; none while it says
+     * nothing.
+     */
+    public List<Subject> connectorsOf(Subject node) {
+        var said = sightings.connectors(node);
+        return said == null ? List.of() : said.payload().connectors();
     }
 
     /** What a node says of its pods; none of an address outside its grant. */

@@ -15,6 +15,7 @@ import io.selvedge.model.Slot;
 import io.selvedge.model.Subject;
 import io.selvedge.paths.Reachability;
 import io.selvedge.plan.HostNetwork;
+import io.selvedge.plan.OverTcp;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.service.LinkStates;
 import io.selvedge.report.Chronicle;
@@ -64,6 +65,7 @@ public final class NodeCore {
     private @Nullable IpAddress bound;
     private boolean unplanned;
     private Set<IpAddress> silent = Set.of();
+    private Set<Subject> blocked = Set.of();
     private HostNetwork underlay = HostNetwork.UNKNOWN;
     private SortedMap<Cidr, Cidr> overlapping = new TreeMap<>();
     private SortedSet<Subject> near = new TreeSet<>();
@@ -118,6 +120,12 @@ public final class NodeCore {
                     plan(view);
                 }
             }
+            case NodeInput.UdpBlocked(var connectors) -> {
+                blocked = connectors;
+                if (view != null) {
+                    plan(view);
+                }
+            }
             case NodeInput.MachineHolds(var plan) -> hold(plan);
             case NodeInput.MachineHoldsPart(var plan) -> {
                 if (machine.holdsPart(plan)) {
@@ -168,8 +176,8 @@ public final class NodeCore {
 
     private void plan(View believed) {
         try {
-            var plan =
-                    underlay.routed(underlay.sparedBy(planner.apply(believed), believed), silent);
+            var byRecords = OverTcp.of(planner.apply(believed), blocked);
+            var plan = underlay.routed(underlay.sparedBy(byRecords, believed), silent);
             var overlaps = underlay.overlaps(believed);
             if (!overlaps.equals(overlapping)) {
                 overlapping = overlaps;

@@ -68,6 +68,13 @@ public sealed interface NodeInput {
         }
     }
 
+    /** Which connectors answer by TCP, and not by UDP. */
+    record UdpBlocked(Set<Subject> connectors) implements NodeInput {
+        public UdpBlocked {
+            connectors = Set.copyOf(connectors);
+        }
+    }
+
     /** The paths of a plan were looked at, and what was to be done for them was done. */
     record PathsSeen(Plan plan, Observed observed, SortedMap<String, PeerPath> paths)
             implements NodeInput {}

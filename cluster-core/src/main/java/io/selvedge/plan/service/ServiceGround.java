@@ -34,7 +34,8 @@ public record ServiceGround(
                     new TreeSet<>(), new TreeSet<>(), new TreeSet<>(), "", new TreeSet<>());
 
     /** Of IKE and of names; and as they are shipped, of {@code global}, LANs and enrolment. */
-    private static final List<Integer> ALWAYS_OWN = List.of(500, 4500, 53, 1053, 7947, 7949);
+    private static final List<Integer> ALWAYS_OWN =
+            List.of(500, 3478, 4500, 4501, 4502, 53, 1053, 7947, 7949);
 
     public ServiceGround {
         ranges = Collections.unmodifiableSortedSet(Cidr.merged(ranges));

@@ -8,8 +8,8 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.ServiceSpec.Nearness;
 import io.selvedge.model.Subject;
+import io.selvedge.plan.Connectors;
 import io.selvedge.plan.FilterResource;
-import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
 import java.util.Collection;
 import java.util.HashSet;
@@ -46,9 +46,8 @@ public final class Surroundings {
         this.connector =
                 own.isConnector()
                         ? null
-                        : plan.peers().values().stream()
-                                .filter(peer -> peer.kind() == PeerPlan.Kind.CONNECTOR)
-                                .map(PeerPlan::peer)
+                        : Connectors.leadingTo(plan.self(), view).stream()
+                                .filter(each -> plan.peers().containsKey(each))
                                 .findFirst()
                                 .orElse(null);
     }

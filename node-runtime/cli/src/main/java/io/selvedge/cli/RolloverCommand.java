@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.command.CommandException;
 import io.selvedge.command.DoneAndNext;
 import io.selvedge.command.ExitCode;
 import io.selvedge.enrolment.CaRollover;
@@ -42,11 +41,7 @@ final class RolloverCommand implements Callable<Integer> {
                         .grants()
                         .values();
         var out = spec.commandLine().getOut();
-        if (granted.stream().filter(grant -> grant.payload().isConnector()).count() > 1) {
-            throw new CommandException(
-                    ExitCode.FAILED,
-                    "of several connectors one has tunnels, and the others could get no new CA: make those plain cloud nodes meanwhile");
-        }
+
         rollover.requireBelievedBy(node.settings().enrolment());
         rollover.begin(Instant.now());
         var said = "";

@@ -100,7 +100,12 @@ public final class ManifestWriter {
             labels.put(NodeManifest.EDGE, "");
         }
         if (node.roles().contains(Role.CONNECTOR)) {
-            labels.put(IntentAssembly.CONNECTOR_LABEL, "");
+            labels.put(
+                    IntentAssembly.CONNECTOR_LABEL,
+                    node.roles().contains(Role.AGENT) ? NodeManifest.AS_AGENT : "");
+        }
+        if (node.roles().contains(Role.RELAY)) {
+            labels.put(NodeManifest.RELAY, "");
         }
         if (declared.marks().authority()) {
             labels.put(NodeManifest.AUTHORITY, "");
@@ -186,6 +191,12 @@ public final class ManifestWriter {
         spec.put("podPools", pools);
         if (fabric.cni() != Cni.SELVEDGE) {
             spec.put("cloudCNI", fabric.cni().toString());
+        }
+        if (fabric.ports().udp() != 0) {
+            spec.put("connectorPort", fabric.ports().udp());
+        }
+        if (fabric.ports().tcp() != 0) {
+            spec.put("connectorTCPPort", fabric.ports().tcp());
         }
         var nodes = fabric.nodeCidrs();
         if (!nodes.cloud().isEmpty()) {

@@ -36,6 +36,12 @@ public final class NodeManifest {
     /** Of a node that holds the authority beside another CNI, and is no connector. */
     public static final String AUTHORITY = ROLE + "selvedge-authority";
 
+    /** The value of the connector's label for one that is a cloud agent, and holds no authority. */
+    public static final String AS_AGENT = "agent";
+
+    /** Of an edge that relays within its Communities when no connector is left. */
+    static final String RELAY = ROLE + "selvedge-relay";
+
     /**
      * Of a cloud agent that may join by its token. An edge has no label either when its kubelet
      * first comes.
@@ -144,7 +150,11 @@ public final class NodeManifest {
             refuseMisspelled(labels);
         }
         var roles = new TreeSet<Role>();
-        roles.add(edge ? Role.EDGE : Role.CLOUD);
+        boolean agent = connector != null && connector.value().equals(AS_AGENT);
+        roles.add(edge ? Role.EDGE : agent ? Role.AGENT : Role.CLOUD);
+        if (edge && labels.containsKey(RELAY)) {
+            roles.add(Role.RELAY);
+        }
         if (connector != null) {
             if (edge) {
                 throw new ManifestFault(

@@ -8,6 +8,7 @@ import io.selvedge.actors.intent.Located;
 import io.selvedge.actors.intent.ManifestError;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.Intent.PodPool;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -39,6 +40,8 @@ final class OwnManifests {
 
     /** Below this many places, a range for the addresses of nodes is refused. */
     private static final int FABRIC_BITS_MIN = 8;
+
+    private static final int IKE_PORT = 500;
 
     private OwnManifests() {}
 
@@ -98,6 +101,8 @@ final class OwnManifests {
                                         "cloudCNI",
                                         "nodeCIDRs",
                                         "workloads",
+                                        "connectorPort",
+                                        "connectorTCPPort",
                                         "connectors"));
         var clusterCidrs = spec.get("clusterCIDRs", "clusterCIDRs: [10.244.0.0/16]");
         var serviceCidrs = spec.get("serviceCIDRs", "serviceCIDRs: [10.96.0.0/16]");
@@ -122,7 +127,21 @@ final class OwnManifests {
                 fabricCidr(spec.find("fabricCIDR")),
                 connectors,
                 cni(spec.find("cloudCNI")),
-                nodeCidrs(spec.find("nodeCIDRs")));
+                nodeCidrs(spec.find("nodeCIDRs")),
+                ports(spec));
+    }
+
+    private static ConnectorPorts ports(YamlField spec) throws ManifestFault {
+        int udp = port(spec.find("connectorPort"));
+        return new ConnectorPorts(udp == IKE_PORT ? 0 : udp, port(spec.find("connectorTCPPort")));
+    }
+
+    private static int port(@Nullable YamlField field) throws ManifestFault {
+        int port = field == null ? 0 : field.number();
+        if (field != null && (port < 1 || port > 65_535)) {
+            throw field.fault(port + " is no port", "write one from 1 to 65535, or leave it out");
+        }
+        return port;
     }
 
     private static Cni cni(@Nullable YamlField field) throws ManifestFault {

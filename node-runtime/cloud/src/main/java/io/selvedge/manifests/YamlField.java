@@ -179,7 +179,7 @@ public record YamlField(String file, String path, Node node) {
         return items;
     }
 
-    boolean isText() {
+    public boolean isText() {
         return node instanceof ScalarNode && node.getTag().equals(Tag.STR);
     }
 

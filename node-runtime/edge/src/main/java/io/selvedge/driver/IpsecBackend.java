@@ -21,6 +21,14 @@ public interface IpsecBackend extends Driver<IpsecResource> {
      */
     void initiate(IpsecResource.Connection connection) throws IOException;
 
+    /** Starts to add the connection's second child to its association, and returns at once. */
+    void widen(IpsecResource.Connection connection) throws IOException;
+
+    /**
+     * Starts to replace a child by one with new keys, and returns at once; nothing if it is gone.
+     */
+    void rekey(long child) throws IOException;
+
     /** Ends an IKE association by its id, children included, without waiting for the peer. */
     void terminate(long id) throws IOException;
 

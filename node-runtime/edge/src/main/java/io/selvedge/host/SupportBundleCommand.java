@@ -8,6 +8,7 @@ import io.selvedge.command.ExitCode;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.Commands;
 import io.selvedge.file.BoundedFile;
+import io.selvedge.node.Flights;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.socket.LineClient;
 import java.io.ByteArrayOutputStream;
@@ -19,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
@@ -136,6 +138,12 @@ final class SupportBundleCommand implements Callable<Integer> {
         sources.put("host/sockets.txt", said("ss", "-tulnp"));
         sources.put(
                 "node.log", said("journalctl", "--unit=selvedge", "--lines=5000", "--no-pager"));
+        var flights = settings.dataDir().resolve(Flights.FOLDER);
+        for (var name : Objects.requireNonNullElse(flights.toFile().list(), new String[0])) {
+            sources.put(
+                    Flights.FOLDER + "/" + name,
+                    () -> BoundedFile.ending(flights.resolve(name), LOG_MAX));
+        }
         for (var direct : List.of(false, true)) {
             var daemon = SwanctlCommand.daemon(settings, direct);
             var name = direct ? "direct" : "charon";

@@ -14,6 +14,8 @@ import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
 import io.selvedge.node.status.StatusBoard;
 import io.selvedge.node.status.StatusBoard.Decided;
+import io.selvedge.paths.PeerPath;
+import io.selvedge.plan.Connectors;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -136,6 +138,9 @@ final class Inquiry {
         if (decided == null || who == null) {
             return "";
         }
+        if (question.equals(Flights.QUESTION)) {
+            return Flights.answer(board.flights().of(name(decided, who)));
+        }
         var words = List.of(question.split(" ", -1));
         boolean cloud = isCloud(decided, who);
         var self = decided.plan().self();
@@ -157,6 +162,21 @@ final class Inquiry {
             case ECHO + " 2" -> json(pings.echo(decided, words.get(1), words.get(2)));
             default -> "";
         };
+    }
+
+    /** What a peer has recorded of its tunnel with this node; fails while it cannot be asked. */
+    CompletionStage<String> flight(String peer) {
+        var decided = board.decided();
+        var path = board.paths().peers().get(peer);
+        var node = decided == null ? null : Explainer.find(decided.view(), peer);
+        return decided == null || node == null || path == null || path.state() != PeerPath.State.UP
+                ? CompletableFuture.failedStage(
+                        new IllegalStateException("no way leads to " + peer))
+                : others.way()
+                        .ask(
+                                grant(decided, node).fabricAddress(),
+                                Flights.QUESTION,
+                                Duration.ofSeconds(4));
     }
 
     /** A question's first word, and how many parameters follow. */
@@ -227,7 +247,7 @@ final class Inquiry {
                                 && !far.isEdge()
                                 && !far.isConnector()
                                 && isCloud(decided, self)
-                        ? connector(decided).orElse(to)
+                        ? Connectors.leadingTo(from, decided.view()).stream().findFirst().orElse(to)
                         : to;
         Function<String, Explained> silent =
                 why -> new Explained(begin, end, List.of(), begin + " " + why);
@@ -240,11 +260,6 @@ final class Inquiry {
                         WAY + " " + asked,
                         told -> Explained.of(begin, end, told),
                         silent);
-    }
-
-    private static Optional<Subject> connector(Decided decided) {
-        return Optional.ofNullable(decided.view().settings())
-                .flatMap(settings -> settings.payload().connectors().keySet().stream().findFirst());
     }
 
     private Explained own(Decided decided, String to) {

@@ -5,6 +5,7 @@ package io.selvedge.node;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
+import akka.actor.typed.javadsl.Behaviors;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.disk.FolderLock;
 import io.selvedge.driver.Commands;
@@ -39,6 +40,7 @@ import io.selvedge.node.names.NameKeeper;
 import io.selvedge.node.paths.Alertness;
 import io.selvedge.node.paths.FpingProber;
 import io.selvedge.node.paths.FpingProber.Use;
+import io.selvedge.node.paths.HostTraversal;
 import io.selvedge.node.paths.IkeKnocker;
 import io.selvedge.node.paths.PathKeeper;
 import io.selvedge.node.paths.PathsActor;
@@ -63,9 +65,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -116,6 +120,32 @@ public final class Node implements AutoCloseable {
      * @throws IllegalArgumentException when a setting or the enrolment is wrong, saying what to do
      */
     public static Node start(NodeSettings settings) throws IOException {
+        // Akka takes as long to start as all else that is done here, and needs nothing of it.
+        var guardian = new CompletableFuture<Behavior<NodeGuardian.Message>>();
+        var fabric =
+                CompletableFuture.supplyAsync(
+                        () ->
+                                ActorSystem.create(
+                                        Behaviors.<NodeGuardian.Message>setup(_ -> guardian.join()),
+                                        "fabric",
+                                        Trimmed.of(ConfigFactory.load("fabric"))),
+                        task -> Thread.ofPlatform().name("fabric-start").start(task));
+        try {
+            return start(
+                    settings,
+                    behavior -> {
+                        guardian.complete(behavior);
+                        return fabric.join();
+                    });
+        } finally {
+            guardian.complete(Behaviors.stopped());
+        }
+    }
+
+    private static Node start(
+            NodeSettings settings,
+            Function<Behavior<NodeGuardian.Message>, ActorSystem<NodeGuardian.Message>> system)
+            throws IOException {
         var identity = Identity.load(settings.enrolment());
         Files.createDirectories(
                 settings.dataDir(),
@@ -130,6 +160,17 @@ public final class Node implements AutoCloseable {
         var host = new Commands(List.of());
         var pods = new PodEcho(host, new ProbeNamespace(host, settings.probeNamespace()));
         var cluster = new ClusterStarter(settings, identity, board, PRESSURE::isHigh, pods::send);
+        if (!identity.grant()
+                .isConnector()) { // which would write of thousands what each edge does of it
+            var flights =
+                    new Flights(
+                            identity.grant().name(),
+                            settings.dataDir(),
+                            board.flights(),
+                            peer -> cluster.inquiry().flight(peer),
+                            Duration.ofSeconds(10));
+            board.flights().onFailure(flights::failed);
+        }
         var probes = new ProbeCounts();
         var kernel = new KernelMonitor(new Commands(List.of()), settings.ownDevices());
         var names = new NameKeeper(settings.names(), settings.dataDir(), board);
@@ -147,11 +188,7 @@ public final class Node implements AutoCloseable {
                         probes,
                         new Alertness(() -> System.nanoTime() / 1_000_000, PRESSURE::isHigh));
         long started = System.nanoTime();
-        var fabric =
-                ActorSystem.create(
-                        NodeGuardian.create(core(settings, identity), family),
-                        "fabric",
-                        Trimmed.of(ConfigFactory.load("fabric")));
+        var fabric = system.apply(NodeGuardian.create(core(settings, identity), family));
         var answers =
                 new NodeStatus(
                         identity.grant().name(),
@@ -328,19 +365,31 @@ public final class Node implements AutoCloseable {
                             daemons.directBackend(),
                             new PathRouteDriver(new Commands(List.of())),
                             ledger,
+                            board.flights(),
                             identity.grant().isConnector() ? core.andThen(brake()) : core,
-                            (source, tos, answered) ->
-                                    new FpingProber(
-                                            new Commands(List.of()),
-                                            source,
-                                            tos,
-                                            Use.PATH,
-                                            probes.counting(Use.PATH, answered::accept),
-                                            alertness),
+                            probers(Use.PATH, alertness),
+                            probers(
+                                    Use.CONNECTOR,
+                                    new Alertness(
+                                            () -> System.nanoTime() / 1_000_000, () -> false)),
                             IkeKnocker::new,
+                            reflected ->
+                                    new HostTraversal(
+                                            settings.stunPort(), reflected, board.faults()),
                             InstantSource.system()),
                     board,
                     PRESSURE::isHigh);
+        }
+
+        private PathKeeper.Probers probers(Use use, Alertness pace) {
+            return (source, tos, answered) ->
+                    new FpingProber(
+                            new Commands(List.of()),
+                            source,
+                            tos,
+                            use,
+                            probes.counting(Use.PATH, answered::accept),
+                            pace);
         }
 
         @Override

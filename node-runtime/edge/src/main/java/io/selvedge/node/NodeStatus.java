@@ -5,6 +5,7 @@ package io.selvedge.node;
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.driver.nft.Drops;
 import io.selvedge.membership.ClusterPlane;
+import io.selvedge.model.Subject;
 import io.selvedge.node.metrics.CertificateAges;
 import io.selvedge.node.metrics.NodeMetrics;
 import io.selvedge.node.paths.ProbeCounts;
@@ -14,6 +15,8 @@ import io.selvedge.paths.Health;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.paths.Proofs;
+import io.selvedge.plan.Connectors;
+import io.selvedge.plan.PeerPlan;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -25,7 +28,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -107,6 +112,7 @@ final class NodeStatus {
         fabric.digests().forEach((scope, digest) -> digests.put(scope.toString(), digest));
         document.put("digests", digests);
         document.put("tunnels", board.paths().peers().values().stream().map(this::tunnel).toList());
+        document.put("connectors", connectors());
         document.put("operations", operations());
         var refusals = new LinkedHashMap<String, Long>();
         fabric.refusals().forEach((cause, count) -> refusals.put(kebab(cause), count));
@@ -117,6 +123,34 @@ final class NodeStatus {
         document.put("inSync", fabric.inSync());
         document.put("health", lower(board.health()));
         return document;
+    }
+
+    /** Null unless the node chooses among several. */
+    private @Nullable Map<String, List<String>> connectors() {
+        var decided = board.decided();
+        var settings = decided == null ? null : decided.view().settings();
+        if (decided == null
+                || settings == null
+                || !settings.payload().hasStandby()
+                || settings.payload().connectors().containsKey(decided.plan().self())) {
+            return null;
+        }
+        var self = decided.plan().self();
+        Function<List<Subject>, List<String>> names =
+                nodes ->
+                        nodes.stream()
+                                .flatMap(
+                                        node -> Stream.ofNullable(decided.plan().peers().get(node)))
+                                .map(PeerPlan::name)
+                                .toList();
+        return new TreeMap<>(
+                Map.of(
+                        "preferred",
+                        names.apply(
+                                Connectors.preferred(
+                                        self, settings.payload().connectors().keySet())),
+                        "held",
+                        names.apply(decided.view().connectorsOf(self))));
     }
 
     private static List<Map<String, Object>> members(ClusterPlane plane) {
@@ -153,6 +187,9 @@ final class NodeStatus {
         tunnel.put("peer", path.peer());
         tunnel.put("state", lower(path.state()));
         tunnel.put("path", lower(path.way()));
+        tunnel.put("relay", path.course().relay());
+        tunnel.put("standby", path.course().standby());
+        tunnel.put("transport", path.course().tcp() ? "tcp" : "udp");
         health(tunnel, board.tunnels().health().get(path.peer()));
         tunnel.put("ikeIds", path.ikeIds());
         tunnel.put("childIds", path.childIds());
@@ -175,6 +212,9 @@ final class NodeStatus {
     }
 
     private @Nullable Map<String, Long> drops() {
+        if (!board.begun().toCompletableFuture().isDone()) {
+            return null; // Who asks again and again would hold the start up.
+        }
         try {
             var packets = new TreeMap<String, Long>();
             drops.read()

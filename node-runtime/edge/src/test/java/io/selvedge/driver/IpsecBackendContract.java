@@ -288,6 +288,41 @@ public abstract class IpsecBackendContract {
         assertStands(left());
     }
 
+    @Test
+    void n7_aSecondChildJoinsTheAssociationAndIsNewestAfterARekey() throws IOException {
+        var all = cidrs("10.50.0.0/16", "100.71.0.0/16");
+        var out = leftToRight().with(new IpsecResource.Selectors(LEFT, all));
+        apply(left(), LEFT_KEY.publicKey(), out);
+        apply(
+                right(),
+                RIGHT_KEY.publicKey(),
+                rightToLeft(LEFT_KEY.publicKey()).with(new IpsecResource.Selectors(all, LEFT)));
+        left().initiate(out);
+        untilAsserted(() -> assertStands(left()));
+
+        left().widen(out);
+        untilAsserted(() ->
+                assertThat(right().associations())
+                        .singleElement()
+                        .satisfies(one -> assertThat(one.children()).hasSize(2)));
+        untilAsserted(() -> assertThat(childrenTo(all)).hasSize(1));
+        long first = childrenTo(all).getFirst();
+
+        left().rekey(first);
+        untilAsserted(
+                () -> assertThat(childrenTo(all)).singleElement().matches(child -> child > first));
+        assertThat(childrenTo(RIGHT)).hasSize(1);
+        left().rekey(Integer.MAX_VALUE);
+    }
+
+    private List<Long> childrenTo(SortedSet<Cidr> remote) throws IOException {
+        return left().associations().stream()
+                .flatMap(each -> each.children().stream())
+                .filter(child -> child.remote().equals(remote))
+                .map(Association.Child::id)
+                .toList();
+    }
+
     protected final void connect() throws IOException {
         apply(left(), LEFT_KEY.publicKey(), leftToRight());
         apply(right(), RIGHT_KEY.publicKey(), rightToLeft(LEFT_KEY.publicKey()));

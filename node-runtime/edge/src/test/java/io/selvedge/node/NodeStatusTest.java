@@ -24,7 +24,9 @@ class NodeStatusTest {
                     () -> Map.of("pair_dropped", new Count(3, 180)));
 
     @Test
-    void itTellsWhatTheFilterDropped() {
+    void itTellsWhatTheFilterDroppedOnceItHasLookedAtTheMachine() {
+        assertThat(status.json()).contains("\"drops\":null");
+        board.leave(new StatusBoard.Machine(null, false));
         assertThat(status.json()).contains("\"drops\":{\"pair\":3}");
     }
 }

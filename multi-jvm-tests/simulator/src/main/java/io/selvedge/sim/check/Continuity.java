@@ -45,7 +45,10 @@ final class Continuity {
     }
 
     private void check(int from, int to) {
-        boolean wanted = from == 0 || to == 0 || world.cloud().share(from, to);
+        boolean wanted =
+                world.scenario().isConnector(from)
+                        || world.scenario().isConnector(to)
+                        || world.cloud().share(from, to);
         if (!wanted || hasLeft(from) || hasLeft(to)) {
             reached[from][to] = false;
             return;

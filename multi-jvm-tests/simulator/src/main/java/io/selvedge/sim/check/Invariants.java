@@ -201,12 +201,14 @@ public final class Invariants implements Witness {
     }
 
     private boolean maySay(RecordKey writer, String record) {
-        if (record.startsWith("Endpoint ")) {
+        var type = record.substring(0, record.indexOf(' ') + 1);
+        if (type.equals("Endpoint ") || type.equals("Mapping ")) {
             var node = byKey.get(writer);
-            return node != null && record.startsWith("Endpoint " + node.subject() + "@");
+            return node != null && record.startsWith(type + node.subject() + "@");
         }
         if (record.startsWith("Observation ")) {
-            return writer.equals(world.nodes().getFirst().signer().key());
+            var node = byKey.get(writer);
+            return node != null && world.scenario().isConnector(node.number());
         }
         return writer.equals(world.authority());
     }

@@ -171,8 +171,8 @@ public final class Liveness {
             for (var to : nodes) {
                 boolean wanted =
                         from.number() != to.number()
-                                && (from.number() == 0
-                                        || to.number() == 0
+                                && (world.scenario().isConnector(from.number())
+                                        || world.scenario().isConnector(to.number())
                                         || world.cloud().share(from.number(), to.number()));
                 if (wanted) {
                     var packet = passage.packet(from.number(), to.number());

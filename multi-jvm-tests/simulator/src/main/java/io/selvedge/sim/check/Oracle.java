@@ -66,7 +66,11 @@ final class Oracle {
         if (own != null) {
             grants.forEach((a, from) ->
                     grants.forEach((b, to) -> {
-                        boolean mine = a.equals(self) || b.equals(self) || own.isConnector();
+                        boolean mine =
+                                a.equals(self)
+                                        || b.equals(self)
+                                        || own.isConnector()
+                                        || (own.isRelay() && from.isEdge() && to.isEdge());
                         if (mine && mayTalk(a, from, b, to, members)) {
                             addPairs(pairs, from, to);
                         }

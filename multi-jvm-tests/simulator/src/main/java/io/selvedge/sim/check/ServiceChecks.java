@@ -127,8 +127,8 @@ public record ServiceChecks(World world) {
 
     private boolean mayTalk(SimNode one, SimNode other) {
         return one.equals(other)
-                || one.number() == 0
-                || other.number() == 0
+                || world.scenario().isConnector(one.number())
+                || world.scenario().isConnector(other.number())
                 || world.cloud().share(one.number(), other.number());
     }
 

@@ -62,10 +62,21 @@ final class Handshakes {
             return;
         }
         var sa = daemon.add(connection, false, from);
+        // Of its two children the one is taken that fits best.
+        var second = connection.transit();
+        boolean wide =
+                second != null
+                        && !Cidr.common(second.local(), request.responderSelectors())
+                                .equals(
+                                        Cidr.common(
+                                                connection.localSelectors(),
+                                                request.responderSelectors()));
         daemon.settle(
                 sa,
                 request.initiatorSpi(),
-                Cidr.common(connection.localSelectors(), request.responderSelectors()),
+                Cidr.common(
+                        second != null && wide ? second.local() : connection.localSelectors(),
+                        request.responderSelectors()),
                 Cidr.common(connection.remoteSelectors(), request.initiatorSelectors()));
         daemon.answer(from, reply(request, sa));
     }

@@ -10,6 +10,7 @@ import io.selvedge.plan.IpsecResource;
 import io.selvedge.sim.machine.InjectedFaults;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedSet;
@@ -88,6 +89,20 @@ public final class IkeBackend implements IpsecBackend {
     }
 
     @Override
+    public void widen(IpsecResource.Connection connection) throws IOException {
+        faults.step();
+        faults.answering();
+        daemon.widen(connection);
+    }
+
+    @Override
+    public void rekey(long child) throws IOException {
+        faults.step();
+        faults.answering();
+        daemon.rekey(child);
+    }
+
+    @Override
     public void terminate(long id) throws IOException {
         faults.step();
         faults.answering();
@@ -127,6 +142,18 @@ public final class IkeBackend implements IpsecBackend {
                         Long.toHexString(sa.peerSpi),
                         sa.packetsIn,
                         sa.packetsOut);
+        var children = new ArrayList<>(List.of(child));
+        if (sa.transit != null) {
+            children.add(
+                    new Association.Child(
+                            sa.transitChild,
+                            sa.transit.local(),
+                            sa.transit.remote(),
+                            "",
+                            "",
+                            0,
+                            0));
+        }
         return new Association(
                 sa.id,
                 sa.connection.name(),
@@ -137,6 +164,6 @@ public final class IkeBackend implements IpsecBackend {
                 sa.remote.address(),
                 sa.remote.port(),
                 Duration.ZERO,
-                sa.carries() ? List.of(child) : List.of());
+                sa.carries() ? children : List.of());
     }
 }

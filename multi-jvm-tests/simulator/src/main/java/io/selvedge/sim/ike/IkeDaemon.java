@@ -6,9 +6,11 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IpsecResource.Connection;
+import io.selvedge.plan.IpsecResource.Selectors;
 import io.selvedge.sim.ike.IkePacket.Alive;
 import io.selvedge.sim.ike.IkePacket.AuthReply;
 import io.selvedge.sim.ike.IkePacket.AuthRequest;
+import io.selvedge.sim.ike.IkePacket.CreateChild;
 import io.selvedge.sim.ike.IkePacket.Delete;
 import io.selvedge.sim.ike.IkePacket.Esp;
 import io.selvedge.sim.ike.IkePacket.InitReply;
@@ -22,6 +24,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -129,6 +132,61 @@ public final class IkeDaemon {
             }
         }
         begin(connection);
+    }
+
+    /**
+     * Asks for the second child, in the newest association that was begun by this very connection.
+     */
+    public void widen(Connection connection) {
+        sas.descendingMap().values().stream()
+                .filter(sa -> sa.established && sa.connection.equals(connection))
+                .findFirst()
+                .ifPresent(sa -> ask(sa, new CreateChild(sa.peerSpi, connection.transit(), false)));
+    }
+
+    /** Asks for a successor of a child that selects more than the two ends. */
+    public void rekey(long child) {
+        for (var sa : sas.values()) {
+            if (sa.transit != null && sa.transitChild == child) {
+                ask(sa, new CreateChild(sa.peerSpi, sa.transit, false));
+            } else if (sa.child == child) {
+                sa.child = ++lastChild;
+                changed();
+            }
+        }
+    }
+
+    /** An association keeps the connection that it began with. */
+    private void createChild(@Nullable Sa sa, CreateChild message) {
+        if (sa == null || (message.answer() && !(sa.pending instanceof CreateChild))) {
+            return;
+        }
+        var theirs = message.selectors();
+        var own =
+                Objects.requireNonNullElse(
+                        sa.connection.transit(),
+                        new Selectors(
+                                sa.connection.localSelectors(), sa.connection.remoteSelectors()));
+        var agreed =
+                theirs == null
+                        ? null
+                        : new Selectors(
+                                Cidr.common(own.local(), theirs.remote()),
+                                Cidr.common(own.remote(), theirs.local()));
+        boolean adds =
+                agreed != null
+                        && !agreed.equals(new Selectors(sa.localSelectors, sa.remoteSelectors));
+        if (message.answer()) {
+            sa.pending = null;
+        } else {
+            send(sa, new CreateChild(sa.peerSpi, adds ? agreed : null, true));
+        }
+        if (adds) {
+            sa.transit = agreed;
+            sa.transitChild = ++lastChild;
+            sa.widenedAt = timeline.now();
+            changed();
+        }
     }
 
     private void begin(Connection connection) {
@@ -263,6 +321,7 @@ public final class IkeDaemon {
             case AuthRequest request -> handshakes.auth(from, request, timeline.now());
             case AuthReply reply -> handshakes.authReplied(bySpi.get(reply.initiatorSpi()), reply);
             case Alive(var spi, var answer) -> alive(heard(spi, from), answer);
+            case CreateChild message -> createChild(heard(message.spi(), from), message);
             case Knocking(var answer) -> {
                 if (!answer) {
                     answer(from, new Knocking(true));
@@ -279,7 +338,7 @@ public final class IkeDaemon {
                 if (sa == null || !sa.gives(inner.source(), inner.destination())) {
                     return null;
                 }
-                sa.packetsIn++;
+                countIn(spi, inner);
                 return inner;
             }
         }
@@ -316,33 +375,36 @@ public final class IkeDaemon {
         remove(sa);
     }
 
-    /** The association that carries a packet: of several the newest. */
+    /** The association that carries a packet: of several the narrowest, then the newest. */
     public @Nullable Sa outbound(IpAddress source, IpAddress destination) {
-        Sa newest = null;
+        Sa best = null;
+        long highest = -1;
         for (var sa : sas.values()) {
-            if (sa.takes(source, destination) && (newest == null || sa.child > newest.child)) {
-                newest = sa;
+            long claim = sa.claim(source, destination);
+            if (claim > highest) {
+                best = sa;
+                highest = claim;
             }
         }
-        return newest;
+        return best;
     }
 
     /** Encrypts and sends. */
     public void send(Sa sa, OverlayPacket packet) {
-        sa.packetsOut++;
+        countOut(sa, packet);
         send(sa, new Esp(sa.peerSpi, packet));
     }
 
-    /** Counts a packet that is only thought of. */
-    public void countOut(Sa sa) {
-        sa.packetsOut++;
+    /** Counts a packet, which may be only thought of. */
+    public void countOut(Sa sa, OverlayPacket packet) {
+        sa.packetsOut += sa.counts(packet.source(), packet.destination()) ? 1 : 0;
     }
 
-    /** Counts a packet that is only thought of, and came by an association that it fits. */
-    public void countIn(long spi) {
+    /** The same with one that came by an association that it fits. */
+    public void countIn(long spi, OverlayPacket packet) {
         var sa = bySpi.get(spi);
         if (sa != null) {
-            sa.packetsIn++;
+            sa.packetsIn += sa.counts(packet.destination(), packet.source()) ? 1 : 0;
             sa.heardAt = timeline.now();
         }
     }

@@ -4,7 +4,9 @@ package io.selvedge.sim.ike;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IkeKey;
+import io.selvedge.plan.IpsecResource.Selectors;
 import java.util.SortedSet;
+import org.jspecify.annotations.Nullable;
 
 /** What IKE daemons say to each other, and what their tunnels carry (RFC 7296, RFC 4303). */
 public sealed interface IkePacket {
@@ -61,6 +63,19 @@ public sealed interface IkePacket {
         @Override
         public int size() {
             return 500;
+        }
+    }
+
+    /**
+     * Asks for the second child, or for its successor; or answers.
+     *
+     * @param selectors as the sender has them; null in a refusal
+     */
+    record CreateChild(long spi, @Nullable Selectors selectors, boolean answer)
+            implements IkePacket {
+        @Override
+        public int size() {
+            return 300;
         }
     }
 

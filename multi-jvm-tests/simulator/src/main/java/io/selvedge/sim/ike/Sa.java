@@ -5,6 +5,7 @@ package io.selvedge.sim.ike;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IpsecResource.Connection;
+import io.selvedge.plan.IpsecResource.Selectors;
 import io.selvedge.sim.net.Spot;
 import java.util.Collections;
 import java.util.SortedSet;
@@ -26,6 +27,12 @@ public final class Sa {
 
     SortedSet<Cidr> localSelectors = Collections.emptySortedSet();
     SortedSet<Cidr> remoteSelectors = Collections.emptySortedSet();
+
+    /** The second child; null while there is none. */
+    @Nullable Selectors transit;
+
+    long transitChild;
+    long widenedAt = Long.MIN_VALUE / 2;
     long establishedAt;
     long heardAt;
     long packetsIn;
@@ -54,29 +61,59 @@ public final class Sa {
 
     /** Whether the peer began it, and may not have the answer yet by which it will stand there. */
     public boolean isAnswered(long now, long oneWayMillis) {
-        return !initiator && now - establishedAt <= oneWayMillis;
+        return !initiator && now - Math.max(establishedAt, widenedAt) <= oneWayMillis;
     }
 
     public Connection connection() {
         return connection;
     }
 
-    /** Whether the child's selectors fit a packet that goes out. */
-    boolean takes(IpAddress source, IpAddress destination) {
-        return carries() && holds(localSelectors, source) && holds(remoteSelectors, destination);
+    /**
+     * How good a claim it has to a packet that goes out: longer prefixes first, then the newer
+     * child; negative for none.
+     */
+    long claim(IpAddress source, IpAddress destination) {
+        long first = claim(localSelectors, remoteSelectors, child, source, destination);
+        return transit == null
+                ? first
+                : Math.max(
+                        first,
+                        claim(
+                                transit.local(),
+                                transit.remote(),
+                                transitChild,
+                                source,
+                                destination));
     }
 
-    /** Whether the child's selectors fit a packet that comes in. */
+    private long claim(
+            SortedSet<Cidr> local,
+            SortedSet<Cidr> remote,
+            long number,
+            IpAddress source,
+            IpAddress destination) {
+        int here = longest(local, source);
+        int there = longest(remote, destination);
+        return !established || here < 0 || there < 0 ? -1 : ((long) (here + there) << 32) + number;
+    }
+
+    /** Whether a child's selectors fit a packet that comes in. */
     boolean gives(IpAddress source, IpAddress destination) {
-        return carries() && holds(remoteSelectors, source) && holds(localSelectors, destination);
+        return claim(/* source= */ destination, /* destination= */ source) >= 0;
     }
 
-    private static boolean holds(Iterable<Cidr> selectors, IpAddress address) {
+    /** Whether packets between these are the first child's, whose counters are told. */
+    boolean counts(IpAddress here, IpAddress there) {
+        return longest(localSelectors, here) >= 0 && longest(remoteSelectors, there) >= 0;
+    }
+
+    private static int longest(Iterable<Cidr> selectors, IpAddress address) {
+        int longest = -1;
         for (var cidr : selectors) {
             if (cidr.contains(address)) {
-                return true;
+                longest = Math.max(longest, cidr.length());
             }
         }
-        return false;
+        return longest;
     }
 }

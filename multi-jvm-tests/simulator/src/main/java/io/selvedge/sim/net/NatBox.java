@@ -5,13 +5,14 @@ package io.selvedge.sim.net;
 import io.selvedge.model.IpAddress;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A NAT before a site (RFC 4787): one mapping for each inner address and port, whoever it speaks
- * to; forgotten when idle, or when the box is switched off and on.
+ * to, unless it is symmetric; forgotten when idle, or when the box is switched off and on.
  */
 final class NatBox {
     private static final int FIRST_PORT = 20_000;
@@ -19,14 +20,16 @@ final class NatBox {
     private final IpAddress outside;
     private final long timeoutMillis;
     private final boolean strict;
-    private final Map<Spot, Mapping> byInside = new HashMap<>();
+    private final boolean symmetric;
+    private final Map<List<Spot>, Mapping> byInside = new HashMap<>();
     private final Map<Integer, Mapping> byPort = new HashMap<>();
     private int nextPort = FIRST_PORT;
 
     /**
      * @param strict lets in only whom an inside spot has sent something
      */
-    NatBox(IpAddress outside, long timeoutMillis, boolean strict) {
+    NatBox(IpAddress outside, long timeoutMillis, boolean strict, boolean symmetric) {
+        this.symmetric = symmetric;
         this.outside = outside;
         this.timeoutMillis = timeoutMillis;
         this.strict = strict;
@@ -50,13 +53,13 @@ final class NatBox {
 
     /** What a packet from inside looks like to the world. */
     Spot translate(Spot inside, Spot to, long now) {
-        var mapping = byInside.get(inside);
+        var mapping = byInside.get(key(inside, to));
         if (mapping == null || now - mapping.usedAt > timeoutMillis) {
             if (mapping != null) {
                 byPort.remove(mapping.port);
             }
             mapping = new Mapping(inside, nextPort++);
-            byInside.put(inside, mapping);
+            byInside.put(key(inside, to), mapping);
             byPort.put(mapping.port, mapping);
         }
         mapping.usedAt = now;
@@ -65,8 +68,8 @@ final class NatBox {
     }
 
     /** What a packet from inside would look like; remembers nothing. */
-    Spot seen(Spot inside, long now) {
-        var mapping = byInside.get(inside);
+    Spot seen(Spot inside, Spot to, long now) {
+        var mapping = byInside.get(key(inside, to));
         if (mapping == null || now - mapping.usedAt > timeoutMillis) {
             return new Spot(outside, nextPort);
         }
@@ -80,6 +83,10 @@ final class NatBox {
             return null;
         }
         return !strict || mapping.contacted.contains(from) ? mapping.inside : null;
+    }
+
+    private List<Spot> key(Spot inside, Spot to) {
+        return symmetric ? List.of(inside, to) : List.of(inside);
     }
 
     void forget() {

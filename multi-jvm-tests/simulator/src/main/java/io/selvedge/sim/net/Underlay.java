@@ -63,9 +63,9 @@ public final class Underlay {
         faults = wanted;
     }
 
-    public void nat(int site, long timeoutMillis, boolean strict) {
+    public void nat(int site, long timeoutMillis, boolean strict, boolean symmetric) {
         var outside = IpAddress.parse("198.51.100." + (site + 1));
-        nats.put(site, new NatBox(outside, timeoutMillis, strict));
+        nats.put(site, new NatBox(outside, timeoutMillis, strict, symmetric));
         natSites.put(outside, site);
     }
 
@@ -190,7 +190,9 @@ public final class Underlay {
     }
 
     private Spot outside(NatBox nat, Spot own, Spot to, boolean remember) {
-        return remember ? nat.translate(own, to, timeline.now()) : nat.seen(own, timeline.now());
+        return remember
+                ? nat.translate(own, to, timeline.now())
+                : nat.seen(own, to, timeline.now());
     }
 
     private Link link(int from, int to) {

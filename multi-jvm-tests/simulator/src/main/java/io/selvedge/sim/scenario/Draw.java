@@ -75,6 +75,7 @@ public final class Draw {
         losses();
         ranges();
         services();
+        standbys();
         return new Scenario(seed, sites, members, communities, links, acts, until, healLoss);
     }
 
@@ -308,6 +309,49 @@ public final class Draw {
                                             ? new Act.PodEnds(at, node(), random.nextInt(3))
                                             : new Act.PodStarts(at, node(), random.nextInt(3))));
         }
+    }
+
+    /**
+     * One more connector or two, and what befalls each of all: cut from some or all, one way or
+     * both, or off.
+     */
+    private void standbys() {
+        if (random.nextInt(3) != 0) {
+            return;
+        }
+        int edges = members.size() - 1;
+        var connectors = new ArrayList<>(List.of(0));
+        for (int more = random.nextInt(4) == 0 ? 2 : 1; more > 0; more--) {
+            connectors.add(members.size());
+            members.add(new Member(0, true, random.nextLong(3_000)));
+        }
+        many(
+                6,
+                at -> {
+                    int connector = connectors.get(random.nextInt(connectors.size()));
+                    int edge = 1 + random.nextInt(edges);
+                    long end = at + random.nextLong(30_000);
+                    boolean both = half();
+                    acts.addAll(
+                            switch (random.nextInt(4)) {
+                                case 0 ->
+                                        List.of(
+                                                new Act.Cut(at, edge, connector, both),
+                                                new Act.Mend(end, edge, connector, both));
+                                case 1 ->
+                                        List.of(
+                                                new Act.Cut(at, connector, edge, both),
+                                                new Act.Mend(end, connector, edge, both));
+                                case 2 ->
+                                        List.of(
+                                                new Act.Isolate(at, connector),
+                                                new Act.Rejoin(end, connector));
+                                default ->
+                                        List.of(
+                                                new Act.Crash(at, connector, 1, true),
+                                                new Act.Start(end, connector));
+                            });
+                });
     }
 
     private void many(int most, LongConsumer draw) {

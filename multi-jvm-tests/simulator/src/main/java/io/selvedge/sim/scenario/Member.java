@@ -3,7 +3,7 @@
 package io.selvedge.sim.scenario;
 
 /**
- * A node to be. Number 0 is the connector, and holds the authority.
+ * A node to be. Number 0 is a connector, and holds the authority.
  *
  * @param annotated whether its grant names the public address that it has at first
  * @param startMillis when it is switched on first

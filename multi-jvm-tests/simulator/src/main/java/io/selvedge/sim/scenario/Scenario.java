@@ -48,6 +48,16 @@ public record Scenario(
                                         || act instanceof Act.PodsOfNode);
     }
 
+    /** Whether a node is a connector: all in the cloud's site are. */
+    public boolean isConnector(int node) {
+        return members.get(node).site() == 0;
+    }
+
+    /** Whether a node is an edge that relays: every other one that anybody can reach. */
+    public boolean isRelay(int node) {
+        return !isConnector(node) && members.get(node).annotated() && node % 2 == 1;
+    }
+
     public Scenario withActs(List<Act> wanted) {
         return new Scenario(
                 seed, sites, members, communities, links, wanted, faultMillis, healLoss);

@@ -9,6 +9,11 @@ package io.selvedge.sim.scenario;
  * @param strict whether its NAT lets in only whom a node of it has spoken to
  */
 public record SitePlace(long natTimeoutMillis, boolean strict) {
+    /** Whether its NAT gives each destination another port: every other strict one does. */
+    public boolean symmetric() {
+        return strict && natTimeoutMillis % 2 == 1;
+    }
+
     public boolean hasNat() {
         return natTimeoutMillis > 0;
     }

@@ -21,13 +21,13 @@ import io.selvedge.sim.scenario.Scenario;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -63,7 +63,10 @@ public final class Cloud {
         for (int node = 0; node < scenario.members().size(); node++) {
             add(node, scenario, underlay);
         }
-        this.connectors = new TreeMap<>(Map.of(name(0), List.of(underlay.addressOf(0))));
+        this.connectors = new TreeMap<>();
+        IntStream.range(0, scenario.members().size())
+                .filter(scenario::isConnector)
+                .forEach(node -> connectors.put(name(node), List.of(underlay.addressOf(node))));
         this.fabric = fabric("10.244.0.0/16");
     }
 
@@ -73,7 +76,12 @@ public final class Cloud {
 
     private void add(int node, Scenario scenario, Underlay underlay) {
         var member = scenario.members().get(node);
-        var roles = node == 0 ? List.of(Role.CLOUD, Role.CONNECTOR) : List.of(Role.EDGE);
+        var roles =
+                scenario.isConnector(node)
+                        ? List.of(Role.CLOUD, Role.CONNECTOR)
+                        : scenario.isRelay(node)
+                                ? List.of(Role.EDGE, Role.RELAY)
+                                : List.of(Role.EDGE);
         nodes.put(
                 name(node),
                 new NodeIntent(

@@ -6,6 +6,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.IpResource;
+import io.selvedge.plan.NodeDefaults;
 import io.selvedge.sim.ike.OverlayPacket;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  *     tunnels only
  * @param unreachable the prefixes that are unreachable when no tunnel leads there
  * @param pathRules the families whose packets are routed by the paths that carry: is it IPv6?
+ * @param pathsAlone the prefixes for which the routes of the IKE daemon are passed over
  * @param probeRules whether probes of direct tunnels take them
  * @param probeStops whether they take nothing else
  * @param pods the prefixes of the pod network; empty when there is none
@@ -37,6 +39,7 @@ public record KernelTables(
         List<IpAddress> addresses,
         List<IpResource.PathRoute> paths,
         Set<Boolean> pathRules,
+        List<Cidr> pathsAlone,
         boolean probeRules,
         boolean probeStops,
         List<Cidr> pods,
@@ -70,6 +73,7 @@ public record KernelTables(
         var unreachable = new ArrayList<Cidr>();
         var addresses = new ArrayList<IpAddress>();
         var pathRules = new HashSet<Boolean>();
+        var pathsAlone = new ArrayList<Cidr>();
         boolean probeRules = false;
         boolean probeStops = false;
         for (var resource : machine.ip().standing()) {
@@ -77,6 +81,9 @@ public record KernelTables(
                 case IpResource.Unreachable(var to) -> unreachable.add(to);
                 case IpResource.Address(var address, _) -> addresses.add(address);
                 case IpResource.RuleToTable rule -> pathRules.add(rule.v6());
+                case IpResource.RuleToMain(var to, var priority)
+                        when priority == NodeDefaults.PAST_DAEMON_PRIORITY ->
+                        pathsAlone.add(to);
                 case IpResource.ProbeRule _ -> probeRules = true;
                 case IpResource.ProbeStop _ -> probeStops = true;
                 default -> {}
@@ -99,6 +106,7 @@ public record KernelTables(
                 addresses,
                 paths,
                 pathRules,
+                pathsAlone,
                 probeRules,
                 probeStops,
                 pods,

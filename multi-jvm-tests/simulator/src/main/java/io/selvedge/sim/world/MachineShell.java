@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
-import io.selvedge.model.IpAddress;
 import io.selvedge.node.core.NodeEffect;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.machine.Part;
@@ -10,13 +9,16 @@ import io.selvedge.node.machine.Reconciler;
 import io.selvedge.node.paths.Alertness;
 import io.selvedge.node.paths.PathKeeper;
 import io.selvedge.node.status.Faults;
+import io.selvedge.node.status.FlightRecorder;
 import io.selvedge.node.status.Heartbeats;
 import io.selvedge.node.status.OperationLedger;
 import io.selvedge.paths.Knock;
 import io.selvedge.plan.Plan;
 import io.selvedge.sim.ike.IkeBackend;
+import io.selvedge.sim.net.Spot;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
@@ -29,6 +31,8 @@ final class MachineShell {
     private final OperationLedger ledger = new OperationLedger();
     private final Reconciler reconciler;
     private final PathKeeper paths;
+    private final SimKnocker knocker;
+    private final SimTraversal traversal;
     private long hangsUntil;
     private long said;
     private boolean pathsDue;
@@ -60,6 +64,9 @@ final class MachineShell {
                         new Faults(),
                         new Heartbeats(node.clock()::steadyMillis),
                         node.clock());
+        var comparing = new Alertness(node.clock()::steadyMillis, () -> false);
+        knocker = new SimKnocker(node);
+        traversal = new SimTraversal(node);
         paths =
                 new PathKeeper(
                         new PathKeeper.Parts(
@@ -67,14 +74,29 @@ final class MachineShell {
                                 direct,
                                 machine.paths(),
                                 ledger,
+                                new FlightRecorder(node.clock()::steadyMillis),
                                 core,
                                 (source, tos, answered) ->
-                                        new SimProber(node, source, tos != 0, answered, alertness),
-                                _ -> new SimKnocker(node),
+                                        new SimProber(
+                                                node,
+                                                source,
+                                                tos != 0,
+                                                answered,
+                                                alertness,
+                                                SimProber.PATH_MILLIS),
+                                (source, _, answered) ->
+                                        new SimProber(
+                                                node,
+                                                source,
+                                                false,
+                                                answered,
+                                                comparing,
+                                                SimProber.CONNECTOR_MILLIS),
+                                knocker::telling,
+                                traversal::telling,
                                 node.clock()),
                         node.clock()::steadyMillis,
-                        this::answered,
-                        this::knocked);
+                        this::answered);
         relay.onChange(this::pathsSoon);
         relay.onReturn(this::doubt);
         if (direct != null) {
@@ -136,15 +158,18 @@ final class MachineShell {
         node.later(LOOK_MILLIS, this::tick);
     }
 
-    private void answered(IpAddress address) {
-        if (paths.answered(address)) {
+    private void answered(BooleanSupplier task) {
+        if (task.getAsBoolean()) {
             lookAtPaths();
         }
     }
 
-    /** A daemon answered, from where it was knocked at. */
     void knocked(Knock door) {
-        paths.answered(door);
+        knocker.receive(door);
+    }
+
+    void bound(Spot from, SimTraversal.Binding binding) {
+        traversal.receive(from, binding);
     }
 
     private void pathsSoon() {

@@ -17,7 +17,7 @@ import java.util.List;
  * of both ends, the relay's filter, and the filter of the receiver.
  */
 public final class Packets {
-    private static final int HOPS_MAX = 3;
+    private static final int HOPS_MAX = 4;
 
     private final List<Machine> machines;
 
@@ -92,7 +92,7 @@ public final class Packets {
         var echo = new OverlayPacket(source, to, kind, 84, null);
         if (!survives) {
             if (egress(machines.get(from), echo) instanceof Through(var daemon, var sa)) {
-                daemon.countOut(sa);
+                daemon.countOut(sa, echo);
             }
             return false;
         }
@@ -124,7 +124,7 @@ public final class Packets {
     /** The node at which a packet comes out of an association; negative when it does not. */
     private int landing(IkeDaemon daemon, Sa sa, OverlayPacket packet, boolean counts) {
         if (counts) {
-            daemon.countOut(sa);
+            daemon.countOut(sa, packet);
         }
         var landing = daemon.landing(sa);
         if (landing == null || !machines.get(landing.node()).isOn()) {
@@ -136,7 +136,7 @@ public final class Packets {
             return -1;
         }
         if (counts) {
-            receiver.countIn(daemon.peerSpi(sa));
+            receiver.countIn(daemon.peerSpi(sa), packet);
         }
         return landing.node();
     }
@@ -167,7 +167,7 @@ public final class Packets {
                     : new Through(daemon, sa);
         }
         var relay = machine.relay().outbound(packet.source(), to);
-        if (relay != null) {
+        if (relay != null && !Machine.holds(tables.pathsAlone(), to)) {
             return new Through(machine.relay(), relay);
         }
         if (Machine.holds(tables.unreachable(), to)) {

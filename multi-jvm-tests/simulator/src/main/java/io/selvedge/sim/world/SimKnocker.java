@@ -6,6 +6,7 @@ import io.selvedge.node.paths.Knocker;
 import io.selvedge.paths.Knock;
 import io.selvedge.sim.ike.IkePacket;
 import io.selvedge.sim.net.Spot;
+import java.util.function.Consumer;
 
 /** Knocks over the underlay, from a port of its own. */
 final class SimKnocker implements Knocker {
@@ -13,8 +14,20 @@ final class SimKnocker implements Knocker {
 
     private final SimNode node;
 
+    private Consumer<Knock> answered = _ -> {};
+
     SimKnocker(SimNode node) {
         this.node = node;
+    }
+
+    SimKnocker telling(Consumer<Knock> told) {
+        answered = told;
+        return this;
+    }
+
+    /** A daemon answered, from where it was knocked at. */
+    void receive(Knock door) {
+        answered.accept(door);
     }
 
     @Override

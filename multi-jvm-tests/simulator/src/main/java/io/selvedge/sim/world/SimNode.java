@@ -15,6 +15,7 @@ import io.selvedge.paths.Knock;
 import io.selvedge.sim.ike.IkeDaemon;
 import io.selvedge.sim.machine.Crashed;
 import io.selvedge.sim.machine.Fuse;
+import io.selvedge.sim.net.Spot;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
@@ -48,7 +49,7 @@ public final class SimNode {
         this.signer = signer;
         this.clock = new NodeClock(world.timeline());
         this.random = new SplittableRandom(world.scenario().seed() * 7_919 + number);
-        boolean connector = number == 0;
+        boolean connector = world.scenario().isConnector(number);
         var timeline = world.timeline();
         this.machine =
                 new Machine(
@@ -242,6 +243,10 @@ public final class SimNode {
 
     void knocked(Knock door) {
         with(running -> running.knocked(door));
+    }
+
+    void receive(Spot from, SimTraversal.Binding binding) {
+        with(running -> running.receive(from, binding));
     }
 
     void overhear(Bytes announcement) {

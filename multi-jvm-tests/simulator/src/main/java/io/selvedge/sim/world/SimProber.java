@@ -16,7 +16,12 @@ import java.util.function.Consumer;
  * and as fast as the real one.
  */
 final class SimProber implements Prober {
-    private static final long CALM_MILLIS = 2_000;
+    /** Between two probes while all is well: of a path, and of one of several connectors. */
+    static final long PATH_MILLIS = 2_000;
+
+    static final long CONNECTOR_MILLIS = 400;
+
+    private final long calmMillis;
 
     private final SimNode node;
     private final IpAddress source;
@@ -34,7 +39,9 @@ final class SimProber implements Prober {
             IpAddress source,
             boolean direct,
             Consumer<IpAddress> answered,
-            Alertness alertness) {
+            Alertness alertness,
+            long calmMillis) {
+        this.calmMillis = calmMillis;
         this.node = node;
         this.source = source;
         this.direct = direct;
@@ -73,7 +80,7 @@ final class SimProber implements Prober {
         if (mine != round || now.isEmpty()) {
             return;
         }
-        node.later(alert ? alertness.periodMillis() : CALM_MILLIS, () -> probe(mine));
+        node.later(alert ? alertness.periodMillis() : calmMillis, () -> probe(mine));
         var world = node.world();
         double arrives = Math.pow(1 - world.loss(), 2);
         for (var address : now) {

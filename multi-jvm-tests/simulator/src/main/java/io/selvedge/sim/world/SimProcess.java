@@ -13,6 +13,7 @@ import io.selvedge.node.core.NodeEffect;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.paths.Knock;
 import io.selvedge.plan.Plan;
+import io.selvedge.sim.net.Spot;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -96,6 +97,10 @@ public final class SimProcess {
 
     void knocked(Knock door) {
         machine.knocked(door);
+    }
+
+    void receive(Spot from, SimTraversal.Binding binding) {
+        machine.bound(from, binding);
     }
 
     /** The authority beside it has published. */

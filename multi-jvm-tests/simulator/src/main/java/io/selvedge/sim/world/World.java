@@ -71,7 +71,7 @@ public final class World {
         for (int site = 0; site < scenario.sites().size(); site++) {
             var place = scenario.sites().get(site);
             if (place.hasNat()) {
-                underlay.nat(site, place.natTimeoutMillis(), place.strict());
+                underlay.nat(site, place.natTimeoutMillis(), place.strict(), place.symmetric());
             }
         }
         for (int node = 0; node < size; node++) {
@@ -218,6 +218,7 @@ public final class World {
         switch (what) {
             case Bytes announcement when port == LAN_PORT ->
                     node.overhear(corrupt ? flipped(announcement) : announcement);
+            case SimTraversal.Binding binding -> node.receive(from, binding);
             case IkePacket.Esp esp -> receive(node, port, from, esp, corrupt);
             case IkePacket.Knocking(var answer) when answer ->
                     node.knocked(new Knock(from.address(), from.port()));

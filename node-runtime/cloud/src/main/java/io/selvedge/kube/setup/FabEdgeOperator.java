@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** The Deployment of FabEdge's operator, whose flags say how its network is laid out. */
@@ -64,6 +64,7 @@ record FabEdgeOperator(ObjectNode deployment) {
                     .put("cidr", flag("edge-pod-cidr" + family))
                     .put("maskSize", maskSize(family));
         }
+        port().ifPresent(port -> spec.put("connectorPort", port));
         var first = spec.withArray("connectors").addObject().put("node", connector);
         list("connector-public-addresses").forEach(first.withArray("publicAddresses")::add);
         return fabric;
@@ -80,7 +81,14 @@ record FabEdgeOperator(ObjectNode deployment) {
             cluster.put("edgePodCIDR" + family, flag("edge-pod-cidr" + family));
             cluster.put("edgeCIDRMaskSize" + family, maskSize(family));
         }
+        port().ifPresent(port -> cluster.put("connectorPublicPort", port));
         return Map.of("cluster", cluster);
+    }
+
+    private Optional<Integer> port() {
+        return Optional.of(flag("connector-public-port"))
+                .filter(port -> port.matches("[1-9]\\d{0,4}") && !port.equals("500"))
+                .map(Integer::valueOf);
     }
 
     /** What is otherwise with Selvedge, whatever the nodes are. */
@@ -90,14 +98,11 @@ record FabEdgeOperator(ObjectNode deployment) {
             notes.add(
                     "this is a member cluster, and Selvedge has no tunnels to other clusters yet");
         }
-        if (!Set.of("", "500").contains(flag("connector-public-port"))) {
-            notes.add(
-                    "the connector has the port %s, and Selvedge's needs UDP 500 and 4500"
-                            .formatted(flag("connector-public-port")));
-        }
         if (flag("connector-as-mediator").equals("true")) {
-            notes.add("FabEdge punches holes between two NATs, where Selvedge relays");
+            notes.add(
+                    "holes between two NATs need UDP 3478 of the connector; without it, that relays");
         }
+
         if (isOn("AUTO_NETWORKING")) {
             notes.add(
                     "edges of one LAN talk without a Community, in clear text; with Selvedge they need one, and a label selvedge.io/site");

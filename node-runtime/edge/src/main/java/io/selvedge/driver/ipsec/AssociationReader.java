@@ -77,7 +77,9 @@ final class AssociationReader {
     /** Whether any child carries something else than a connection is for. */
     static boolean hasOtherChild(Message sa, IpsecResource.Connection connection) {
         return sa.section("child-sas").sections().values().stream()
-                .filter(child -> !child.texts("local-ts").isEmpty())
+                .filter(child ->
+                        !child.texts("local-ts").isEmpty()
+                                && !connection.transitChild().equals(child.text("name")))
                 .anyMatch(child ->
                         !connection.accepts(
                                 cidrs(child.texts("local-ts")), cidrs(child.texts("remote-ts"))));

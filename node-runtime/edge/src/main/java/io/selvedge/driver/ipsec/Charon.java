@@ -69,6 +69,10 @@ public final class Charon {
         this.replaced = replaced;
     }
 
+    int natPort() {
+        return settings.natPort();
+    }
+
     public Path socket() {
         return settings.socket();
     }

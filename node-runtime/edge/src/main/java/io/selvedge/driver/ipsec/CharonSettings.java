@@ -133,6 +133,8 @@ public record CharonSettings(
           # An IKE SA whose child the peer's older plan refused would keep that plan.
           close_ike_on_child_failure = yes
           keep_alive = 20s
+          # Else each message is compared with all associations.
+          ikesa_table_size = 256
           # Many edges may stand behind one address: above that, cookies and silence.
           dos_protection = yes
           cookie_threshold = 500

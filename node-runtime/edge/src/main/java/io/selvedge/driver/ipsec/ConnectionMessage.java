@@ -17,11 +17,15 @@ final class ConnectionMessage {
 
     private ConnectionMessage() {}
 
-    static Message of(Connection connection) {
-        return Message.builder().section(connection.name(), settings(connection)).build();
+    /**
+     * @param natPort the daemon's port for IKE and ESP; 0 where the kernel chose it
+     */
+    static Message of(Connection connection, int natPort) {
+        return Message.builder().section(connection.name(), settings(connection, natPort)).build();
     }
 
-    private static Message settings(Connection connection) {
+    private static Message settings(Connection connection, int natPort) {
+
         boolean anywhere = connection.remoteAddresses().isEmpty();
         var remote =
                 anywhere
@@ -40,13 +44,18 @@ final class ConnectionMessage {
                         .put("rekey_time", Integer.toString(rekeySeconds(connection.name())))
                         .section("local", auth(connection.localId(), connection.localKey()))
                         .section("remote", auth(connection.remoteId(), connection.remoteKey()))
-                        .section(
-                                "children",
-                                Message.builder()
-                                        .section(connection.child(), child(connection))
-                                        .build());
+                        .section("children", children(connection));
         if (!anywhere) {
             settings.put("remote_port", Integer.toString(connection.remotePort()));
+            if (connection.remotePort() != Connection.IKE_PORT && natPort != 0) {
+                // From port 500 it would leave out the marker that any other port expects (RFC
+                // 3948, 2.2).
+                settings.put("local_port", Integer.toString(natPort));
+            }
+            if (connection.remoteAddresses().getFirst().toInetAddress().isLoopbackAddress()) {
+                settings.list(
+                        "local_addrs", List.of("127.0.0.1")); // It finds no source for loopback.
+            }
         }
         return settings.build();
     }
@@ -68,15 +77,33 @@ final class ConnectionMessage {
                 .build();
     }
 
-    private static Message child(Connection connection) {
+    /** The second child is not restarted by the daemon: as the newest it would take all packets. */
+    private static Message children(Connection connection) {
+        var children =
+                Message.builder()
+                        .section(
+                                connection.child(),
+                                child(
+                                        connection.localSelectors(),
+                                        connection.remoteSelectors(),
+                                        connection.initiator()));
+        var transit = connection.transit();
+        if (transit != null) {
+            children.section(
+                    connection.transitChild(), child(transit.local(), transit.remote(), false));
+        }
+        return children.build();
+    }
+
+    private static Message child(SortedSet<Cidr> local, SortedSet<Cidr> remote, boolean restarts) {
         return Message.builder()
-                .list("local_ts", selectors(connection.localSelectors()))
-                .list("remote_ts", selectors(connection.remoteSelectors()))
+                .list("local_ts", selectors(local))
+                .list("remote_ts", selectors(remote))
                 .list("esp_proposals", List.of(ESP_PROPOSAL))
                 .put("rekey_time", "1h")
                 .put("start_action", "none")
                 .put("close_action", "none")
-                .put("dpd_action", connection.initiator() ? "restart" : "clear")
+                .put("dpd_action", restarts ? "restart" : "clear")
                 .build();
     }
 

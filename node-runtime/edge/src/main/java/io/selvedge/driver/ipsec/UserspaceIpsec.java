@@ -125,7 +125,10 @@ public final class UserspaceIpsec implements IpsecBackend, AutoCloseable {
                 attempt(
                         refused,
                         connection.key(),
-                        () -> vici.call("load-conn", ConnectionMessage.of(connection)));
+                        () ->
+                                vici.call(
+                                        "load-conn",
+                                        ConnectionMessage.of(connection, charon.natPort())));
             }
         }
         for (String key : diff.remove()) {
@@ -229,14 +232,36 @@ public final class UserspaceIpsec implements IpsecBackend, AutoCloseable {
                 }
             }
         }
+        initiate(connection, connection.child());
+    }
+
+    @Override
+    public void widen(IpsecResource.Connection connection) throws IOException {
+        initiate(connection, connection.transitChild());
+    }
+
+    private void initiate(IpsecResource.Connection connection, String child) throws IOException {
         vici.call(
                 "initiate",
                 Message.builder()
                         .put("ike", connection.name())
-                        .put("child", connection.child())
+                        .put("child", child)
                         .put("timeout", "-1")
                         .put("loglevel", "-1")
                         .build());
+    }
+
+    @Override
+    public void rekey(long child) throws IOException {
+        try {
+            vici.call("rekey", Message.builder().put("child-id", Long.toString(child)).build());
+        } catch (ViciRefusal refusal) {
+            if (associations().stream()
+                    .flatMap(each -> each.children().stream())
+                    .anyMatch(each -> each.id() == child)) {
+                throw refusal;
+            }
+        }
     }
 
     @Override

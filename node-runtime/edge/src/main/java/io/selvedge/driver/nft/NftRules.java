@@ -3,6 +3,7 @@
 package io.selvedge.driver.nft;
 
 import io.selvedge.plan.FilterResource;
+import io.selvedge.plan.NodeDefaults;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
@@ -57,6 +58,7 @@ final class NftRules {
         rules.backstop();
         rules.masquerade();
         rules.clamp();
+        rules.standIn();
         return rules.text.toString();
     }
 
@@ -77,6 +79,8 @@ final class NftRules {
                 "input",
                 "type filter hook input priority filter; policy accept;",
                 "iifname \"lo\" accept",
+                "udp dport 4500 %s udp dport set %d"
+                        .formatted(stun("0x0101"), NodeDefaults.STAND_IN_PORT),
                 "iifname != " + inside + " jump near",
                 "udp dport { %d, %d } jump floods"
                         .formatted(skeleton.controlPort(), skeleton.gatewayPort()),
@@ -232,8 +236,21 @@ final class NftRules {
         }
         lines.add("jump near");
         families("IP saddr @cloudN IP daddr @openN fib saddr . iif oif exists accept", lines);
+
         touching("counter name \"spoof_dropped\" drop", lines);
-        chain("spoof_tunnel", "", family("IP saddr @ownN counter name \"spoof_dropped\" drop"));
+        var tunnelled =
+                new ArrayList<>(
+                        List.of(family("IP saddr @ownN counter name \"spoof_dropped\" drop")));
+        if (skeleton.oneWay()) {
+            // Of a connection that it sees one direction of, the kernel calls all invalid, and
+            // kube-proxy drops that.
+            skeleton.tunnelDevices()
+                    .forEach(device ->
+                            tunnelled.add(
+                                    "meta l4proto tcp fib daddr oifname \"%s\" notrack"
+                                            .formatted(device(device))));
+        }
+        chain("spoof_tunnel", "", tunnelled.toArray(String[]::new));
         var locals = new ArrayList<String>();
         for (var set : PROTECTED) {
             var claimed = "IP saddr != @ownN IP saddr @" + set.in("N");
@@ -284,6 +301,24 @@ final class NftRules {
                 "oifname "
                         + names(skeleton.tunnelDevices())
                         + " tcp flags syn tcp option maxseg size set rt mtu");
+    }
+
+    /**
+     * Before the connection is noted, so that the host's firewall opens for the IKE daemon as the
+     * NAT does.
+     */
+    private void standIn() {
+        var from = "udp sport " + NodeDefaults.STAND_IN_PORT;
+        chain(
+                "stand_in",
+                "type filter hook output priority raw; policy accept;",
+                "%s %s udp sport set 4500".formatted(from, stun("0x0001")),
+                from + " udp length 9 @th,64,8 0xff udp sport set 4500");
+    }
+
+    /** A STUN message of a type, by that and the magic cookie (RFC 8489, 5). */
+    private static String stun(String type) {
+        return "@th,64,16 %s @th,96,32 0x2112a442".formatted(type);
     }
 
     private static String unprotected(String side) {

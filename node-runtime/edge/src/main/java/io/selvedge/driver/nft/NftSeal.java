@@ -33,7 +33,8 @@ public final class NftSeal {
                                     1,
                                     2,
                                     3,
-                                    4),
+                                    4,
+                                    true),
                             List.of()));
 
     /** More than its three lines have. */

@@ -14,6 +14,7 @@ import io.selvedge.paths.Knock;
 import io.selvedge.paths.PeerHealth.Fault;
 import io.selvedge.paths.PeerHealth.Step;
 import io.selvedge.plan.FilterResource.Pair;
+import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.PeerPlan.Daemon;
 import io.selvedge.plan.Plan;
@@ -40,8 +41,6 @@ import org.jspecify.annotations.Nullable;
  * once. Takes up to three seconds, for it sends some and follows them.
  */
 final class Diagnosis {
-    private static final int IKE_PORT = 500;
-    private static final int NAT_TRAVERSAL_PORT = 4500;
 
     /** Of a batch of commands, those that failed. */
     private static final Pattern FAILED = Pattern.compile("Command failed -:(\\d+)");
@@ -78,8 +77,14 @@ final class Diagnosis {
      * @param there to whom they go
      * @param doors where the IKE daemon at the tunnel's other end is asked; none where that end
      *     asks
+     * @param ports that have to answer there
      */
-    private record Case(Silence silence, String here, String there, List<IpAddress> doors) {
+    private record Case(
+            Silence silence,
+            String here,
+            String there,
+            List<IpAddress> doors,
+            List<Integer> ports) {
         Way way() {
             return silence.way();
         }
@@ -107,28 +112,38 @@ final class Diagnosis {
         static Case of(Silence silence, Plan plan) {
             var from = silence.way().from().source();
             var to = silence.way().target();
-            var doors = doors(silence.peer(), plan);
+            var ends = ends(silence.peer(), plan);
+            var doors = ends.stream().flatMap(end -> end.remoteAddresses().stream()).toList();
+            var ports =
+                    ends.stream()
+                            .findFirst()
+                            .map(Connection::remotePorts)
+                            .orElse(List.of(Connection.IKE_PORT, Connection.NAT_PORT));
             for (var planned : plan.filter().values()) {
                 if (planned.resource() instanceof Pair(var here, var there)
                         && here.contains(from)
                         && there.contains(to)) {
-                    return new Case(silence, here.toString(), there.toString(), doors);
+                    return new Case(silence, here.toString(), there.toString(), doors, ports);
                 }
             }
-            return new Case(silence, from.toString(), to.toString(), doors);
+            return new Case(silence, from.toString(), to.toString(), doors, ports);
         }
 
         /** Where the peer's tunnel ends, or else the relay's. */
-        private static List<IpAddress> doors(PeerPlan peer, Plan plan) {
-            var own = peer.connection();
+        private static List<Connection> ends(PeerPlan peer, Plan plan) {
+            var own = peer.overUdp();
             return own != null
-                    ? own.remoteAddresses()
+                    ? List.of(own)
                     : plan.peers().values().stream()
                             .filter(each -> each.daemon() == Daemon.RELAY)
-                            .map(PeerPlan::connection)
+                            .map(PeerPlan::overUdp)
                             .filter(Objects::nonNull)
-                            .flatMap(relay -> relay.remoteAddresses().stream())
                             .toList();
+        }
+
+        String udp() {
+            return "UDP "
+                    + ports.stream().map(String::valueOf).collect(Collectors.joining(" and "));
         }
     }
 
@@ -157,7 +172,7 @@ final class Diagnosis {
         }
         Set<Knock> open = ConcurrentHashMap.newKeySet();
         try (var knocker = knockers.apply(open::add)) {
-            var trails = trace.follow(flows, () -> send(cases, doors, knocker));
+            var trails = trace.follow(flows, () -> send(cases, knocker));
             var evidence = new Evidence(trails, tunnels, doors, unroutable(doors), open);
             var found = new TreeMap<String, Fault>();
             for (var each : cases) {
@@ -170,11 +185,15 @@ final class Diagnosis {
         }
     }
 
-    private static void send(List<Case> cases, Set<IpAddress> doors, Knocker knocker) {
-        for (var door : doors) {
-            knocker.knock(new Knock(door, IKE_PORT));
-            knocker.knock(new Knock(door, NAT_TRAVERSAL_PORT));
-        }
+    private static void send(List<Case> cases, Knocker knocker) {
+        cases.stream()
+                .flatMap(each ->
+                        each.doors().stream()
+                                .flatMap(door ->
+                                        each.ports().stream().map(port -> new Knock(door, port))))
+                .distinct()
+                .forEach(knocker::knock);
+
         var pinged = new LinkedHashMap<Probe, List<IpAddress>>();
         var connected = new LinkedHashMap<Probe, List<IpAddress>>();
         for (var each : cases) {
@@ -309,7 +328,7 @@ final class Diagnosis {
 
     /** The peer runs, for the relay's tunnel carries. */
     private static String closed(Case silent, Evidence seen) {
-        return isOpen(silent, seen, IKE_PORT) || isOpen(silent, seen, NAT_TRAVERSAL_PORT)
+        return silent.ports().stream().anyMatch(port -> isOpen(silent, seen, port))
                 ? doors(silent, seen)
                 : "nothing answers at %s: let UDP 500 and 4500 pass, in the peer's firewall and between the two"
                         .formatted(listed(silent.doors()));
@@ -324,8 +343,8 @@ final class Diagnosis {
             return "nothing has come from the peer: it is off, or its way to here is cut";
         }
         var asked = listed(silent.doors());
-        boolean plain = isOpen(silent, seen, IKE_PORT);
-        boolean behindNat = isOpen(silent, seen, NAT_TRAVERSAL_PORT);
+        boolean plain = isOpen(silent, seen, silent.ports().getFirst());
+        boolean behindNat = isOpen(silent, seen, silent.ports().getLast());
         if (plain && behindNat) {
             return "IKE is answered at %s, so selvedge doctor on the peer's machine may tell why"
                     .formatted(asked);
@@ -333,11 +352,11 @@ final class Diagnosis {
         return plain || behindNat
                 ? "UDP %d is answered at %s, and %d is not: let both pass"
                         .formatted(
-                                plain ? IKE_PORT : NAT_TRAVERSAL_PORT,
+                                plain ? Connection.IKE_PORT : Connection.NAT_PORT,
                                 asked,
-                                plain ? NAT_TRAVERSAL_PORT : IKE_PORT)
-                : "nothing answers at %s: the peer is off, or UDP 500 and 4500 do not pass"
-                        .formatted(asked);
+                                plain ? Connection.NAT_PORT : Connection.IKE_PORT)
+                : "nothing answers at %s: the peer is off, or %s %s not pass"
+                        .formatted(asked, silent.udp(), silent.ports().size() == 1 ? "does" : "do");
     }
 
     private static boolean isOpen(Case silent, Evidence seen, int port) {

@@ -52,6 +52,9 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     /** After an answer that may be good news, which somebody waits for. */
     private static final Duration SOON = Duration.ofMillis(100);
 
+    /** Peers of which a verdict costs less than a timer does. */
+    private static final int FEW = 8;
+
     public sealed interface Command {}
 
     /** The machine holds this plan now. */
@@ -233,6 +236,9 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
                     .forEach(prober -> prober.doubt(new TreeSet<>(Set.of(answer.address()))));
         }
         tellOfConnector();
+        if (!carried && plan != null && plan.peers().size() <= FEW) {
+            return onTick();
+        }
         if (!carried && !timers.isTimerActive(SOON)) {
             timers.startSingleTimer(SOON, new Tick(), SOON);
         }
@@ -295,6 +301,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
                 trySize(current, peer, path);
             }
             healths.put(peer.name(), health);
+            parts.board().flights().see(health);
         }
         sizes.retain(healths.keySet());
         tryConnections(current);

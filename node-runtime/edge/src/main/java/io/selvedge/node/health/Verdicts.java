@@ -44,6 +44,7 @@ record Verdicts(
                     "no tunnel stands: see that the peer runs, and that UDP 500 and 4500 pass between the two");
     private static final Fault NO_SHORTCUT =
             Diagnosis.detour("selvedge doctor on the peer's machine may tell why");
+
     private static final Fault NO_TCP =
             new Fault(Step.BEYOND, "pings are answered and TCP is not: a firewall on the way");
     private static final Fault NO_PROBES =
@@ -102,11 +103,15 @@ record Verdicts(
                         .collect(Collectors.joining("; ")));
     }
 
-    /** Of a way that carries. Between two NATs the relay is all that is planned, and no detour. */
+    /** Of a way that carries. Between two NATs the relay may be all there is, and is no detour. */
     private @Nullable Fault weakness(PeerPlan peer, @Nullable PeerPath path, Way way) {
-        if (path == null || path.way() != PeerPath.Way.RELAY || peer.connection() == null) {
+        if (path == null
+                || path.way() != PeerPath.Way.RELAY
+                || peer.connection() == null
+                || peer.detours().punch() != null) {
             return sizes.fault(peer.name());
         }
+
         var silence = silence(peer, Kind.SHORTCUT, way);
         var found = reasons.of(silence);
         return found != null || reasons.isSought(silence) ? found : NO_SHORTCUT;

@@ -71,6 +71,9 @@ public final class FpingProber implements Prober {
         /** Whether a tunnel still carries: packets are lost until that is noticed. */
         PATH(2_000, 250),
 
+        /** Whether one of several connectors does: another could carry at once. */
+        CONNECTOR(400, 250),
+
         /** Whether packets of pods pass, beyond what the path's own probes show. */
         HEALTH(15_000, 500),
         /** The same within the cloud, where probes take no tunnel and cost next to nothing. */

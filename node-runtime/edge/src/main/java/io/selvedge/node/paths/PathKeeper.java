@@ -5,7 +5,10 @@ package io.selvedge.node.paths;
 import io.selvedge.driver.Driver;
 import io.selvedge.driver.IpsecBackend;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload;
+import io.selvedge.model.RecordType;
 import io.selvedge.node.core.NodeInput;
+import io.selvedge.node.status.FlightRecorder;
 import io.selvedge.node.status.OperationLedger;
 import io.selvedge.paths.Association;
 import io.selvedge.paths.Knock;
@@ -15,6 +18,7 @@ import io.selvedge.paths.PathLogic;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.paths.PeerPath.State;
 import io.selvedge.paths.ProbeLog;
+import io.selvedge.paths.Reflection;
 import io.selvedge.paths.Steps;
 import io.selvedge.plan.Diff;
 import io.selvedge.plan.IpResource;
@@ -25,16 +29,21 @@ import java.io.IOException;
 import java.time.InstantSource;
 import java.util.EnumMap;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -76,26 +85,34 @@ public final class PathKeeper implements AutoCloseable {
      *
      * @param direct null on a connector, which has no peers but by the relay
      * @param core told of every look, and when what the machine holds is worth one
+     * @param watchers make probers that compare connectors
+     * @param traversals make one that tells, on any thread, what reflectors answer
      */
     public record Parts(
             IpsecBackend relay,
             @Nullable IpsecBackend direct,
             Driver<IpResource> routes,
             OperationLedger ledger,
+            FlightRecorder flights,
             Consumer<NodeInput> core,
             Probers probers,
+            Probers watchers,
             Knockers knockers,
+            Function<Consumer<Reflection>, Traversal> traversals,
             InstantSource clock) {}
 
     private final Parts parts;
     private final LongSupplier millis;
-    private final Consumer<IpAddress> onAnswer;
+    private final Consumer<BooleanSupplier> mailbox;
+    private final Traversal traversal;
+    private final Map<RecordType, Payload> said = new HashMap<>();
     private final Knocker knocker;
     private final ProbeLog probes = new ProbeLog();
     private final PathLogic logic = new PathLogic(probes);
     private @Nullable Plan plan;
     private @Nullable Prober relayProber;
     private @Nullable Prober directProber;
+    private @Nullable Prober watcher;
     private @Nullable SortedSet<String> routes;
     private @Nullable SortedSet<String> brought;
     private final Map<Daemon, List<Association>> last = new EnumMap<>(Daemon.class);
@@ -115,21 +132,20 @@ public final class PathKeeper implements AutoCloseable {
     private boolean sparing;
 
     private boolean hastened;
+    private boolean settled;
 
     /**
      * @param millis a clock that never jumps
-     * @param onAnswer told by probers, on any thread; what it tells comes back by {@link #answered}
-     * @param onKnock told by the knocker, likewise
+     * @param mailbox given tasks by any thread, has the one thread do them, and look soon after one
+     *     that says true
      */
-    public PathKeeper(
-            Parts parts,
-            LongSupplier millis,
-            Consumer<IpAddress> onAnswer,
-            Consumer<Knock> onKnock) {
+    public PathKeeper(Parts parts, LongSupplier millis, Consumer<BooleanSupplier> mailbox) {
         this.parts = parts;
         this.millis = millis;
-        this.onAnswer = onAnswer;
-        this.knocker = parts.knockers().open(onKnock);
+        this.mailbox = mailbox;
+        this.knocker = parts.knockers().open(door -> mailbox.accept(() -> answered(door)));
+        this.traversal =
+                parts.traversals().apply(seen -> mailbox.accept(() -> logic.reflected(seen)));
     }
 
     /** The plan whose paths are kept; null before the first. */
@@ -140,6 +156,11 @@ public final class PathKeeper implements AutoCloseable {
     /** How each peer is reached, as of the last look, by the peer's name. */
     public SortedMap<String, PeerPath> paths() {
         return logic.paths();
+    }
+
+    /** Whether it compares connectors, and so has news that cannot wait. */
+    public boolean isComparing() {
+        return watcher != null;
     }
 
     /** Takes over a plan that the machine holds; true when it is another one. */
@@ -177,13 +198,15 @@ public final class PathKeeper implements AutoCloseable {
         knocks.forEach(this::knock);
     }
 
-    /** Notes an answer to a knock; the next look makes of it what is to be made. */
-    public void answered(Knock door) {
-        logic.answered(door);
+    /** The next look makes of it what is to be made. */
+    private boolean answered(Knock door) {
+        logic.answered(door, millis.getAsLong());
+        return false;
     }
 
-    /** Notes an answer; true when it may change a path. */
-    public boolean answered(IpAddress address) {
+    /** True when it may change a path. */
+    private boolean answered(IpAddress address) {
+
         long now = millis.getAsLong();
         answers++;
         probes.answered(address, now);
@@ -212,7 +235,12 @@ public final class PathKeeper implements AutoCloseable {
                     act(action);
                 }
             }
-            parts.core().accept(new NodeInput.PathsSeen(current, observed, logic.paths()));
+            tell(steps, current);
+            traversal.keep(steps.errands());
+            var paths = logic.paths();
+            steps.left().forEach(parts.flights()::note);
+            parts.flights().see(current, observed, paths);
+            parts.core().accept(new NodeInput.PathsSeen(current, observed, paths));
         } catch (IOException failed) {
             routes = null;
             throw failed;
@@ -222,11 +250,23 @@ public final class PathKeeper implements AutoCloseable {
     @Override
     public void close() {
         knocker.close();
-        if (relayProber != null) {
-            relayProber.close();
+        traversal.close();
+        Stream.of(relayProber, directProber, watcher)
+                .filter(Objects::nonNull)
+                .forEach(Prober::close);
+    }
+
+    private void tell(Steps steps, Plan current) {
+        for (var word : steps.said()) {
+            if (!word.equals(said.put(word.type(), word))) {
+                parts.core().accept(new NodeInput.Said(word));
+            }
         }
-        if (directProber != null) {
-            directProber.close();
+        if (current.peers().values().stream()
+                .anyMatch(peer ->
+                        (peer.detours().overUdp() != null)
+                                != steps.blocked().contains(peer.peer()))) {
+            parts.core().accept(new NodeInput.UdpBlocked(steps.blocked()));
         }
     }
 
@@ -234,6 +274,21 @@ public final class PathKeeper implements AutoCloseable {
     private void suspect(Steps steps, Plan current) {
         steps.knocks().stream().filter(door -> !knocks.contains(door)).forEach(this::knock);
         knocks = steps.knocks();
+        settled = steps.settled();
+        var own = current.ownAddress();
+        if (watcher == null && own != null && !steps.watched().isEmpty()) {
+            watcher =
+                    parts.watchers()
+                            .open(
+                                    own,
+                                    0,
+                                    connector ->
+                                            mailbox.accept(() ->
+                                                    logic.watched(connector, millis.getAsLong())));
+        }
+        if (watcher != null) {
+            watcher.watch(steps.watched(), steps.watched());
+        }
         if (!silent.equals(steps.silent()) || !asked.equals(steps.asked())) {
             silent = steps.silent();
             asked = steps.asked();
@@ -256,10 +311,11 @@ public final class PathKeeper implements AutoCloseable {
      */
     private void probe(Plan next) {
         var source = next.ownAddress();
-        if (source == null || parts.direct() == null) {
+        if (source == null || (parts.direct() == null && relayProber == null && silent.isEmpty())) {
             return;
         }
         if (relayProber == null || directProber == null) {
+            Consumer<IpAddress> onAnswer = address -> mailbox.accept(() -> answered(address));
             relayProber = parts.probers().open(source, 0, onAnswer);
             directProber = parts.probers().open(source, IpResource.PROBE_TOS, onAnswer);
         }
@@ -290,6 +346,7 @@ public final class PathKeeper implements AutoCloseable {
      */
     private boolean isCalm() {
         return parts.direct() != null
+                && settled
                 && silent.isEmpty()
                 && knocks.isEmpty()
                 && away.isEmpty()
@@ -389,10 +446,18 @@ public final class PathKeeper implements AutoCloseable {
                 .addKeyValue("connection", action.connectionName())
                 .addKeyValue("cause", action.cause())
                 .log(action.getClass().getSimpleName());
+        parts.flights()
+                .note(
+                        action.peer(),
+                        action.getClass().getSimpleName().toLowerCase(Locale.ROOT)
+                                + ": "
+                                + action.cause());
         parts.ledger().note(backend.name(), 1, action.cause(), parts.clock().instant());
         try {
             switch (action) {
                 case PathAction.Initiate(_, var connection, _) -> backend.initiate(connection);
+                case PathAction.Widen(_, var connection, _) -> backend.widen(connection);
+                case PathAction.Prefer(_, var child, _, _) -> backend.rekey(child);
                 case PathAction.Terminate(_, var id, _, _) -> backend.terminate(id);
             }
         } catch (IOException refused) {

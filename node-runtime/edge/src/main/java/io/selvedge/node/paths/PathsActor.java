@@ -13,7 +13,6 @@ import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.status.StatusBoard;
-import io.selvedge.paths.Knock;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.plan.Plan;
 import java.io.IOException;
@@ -46,10 +45,8 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
     /** Larger packets than these do not pass to a peer; 0 when all do. */
     public record Limit(IpAddress peer, int mtu) implements Command {}
 
-    /** A probe was answered. */
-    public record Answered(IpAddress address) implements Command {}
-
-    private record Knocked(Knock door) implements Command {}
+    /** An answer came; its task says whether that is worth a look. */
+    private record Answered(BooleanSupplier task) implements Command {}
 
     /** Something is worth a look. */
     private record Look() implements Command {}
@@ -79,8 +76,7 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
                 new PathKeeper(
                         parts,
                         () -> System.nanoTime() / 1_000_000,
-                        address -> self.tell(new Answered(address)),
-                        door -> self.tell(new Knocked(door)));
+                        task -> self.tell(new Answered(task)));
         parts.relay().onChange(this::lookSoon);
         if (parts.direct() != null) {
             parts.direct().onChange(this::lookSoon);
@@ -104,7 +100,6 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
         return newReceiveBuilder()
                 .onMessage(Keep.class, keep -> keeper.keep(keep.plan()) ? look() : this)
                 .onMessage(Answered.class, this::onAnswered)
-                .onMessage(Knocked.class, knocked -> onKnocked(knocked.door()))
                 .onMessage(Look.class, _ -> onLook())
                 .onMessage(Doubt.class, _ -> onDoubt())
                 .onMessage(Limit.class, this::onLimit)
@@ -122,7 +117,7 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
     }
 
     private Behavior<Command> onLook() {
-        if (keeper.paths().size() > FEW && busy.getAsBoolean()) {
+        if (keeper.paths().size() > FEW && !keeper.isComparing() && busy.getAsBoolean()) {
             keeper.hasten();
             return this;
         }
@@ -130,14 +125,9 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
     }
 
     private Behavior<Command> onAnswered(Answered answer) {
-        if (keeper.answered(answer.address())) {
+        if (answer.task().getAsBoolean()) {
             lookSoon();
         }
-        return this;
-    }
-
-    private Behavior<Command> onKnocked(Knock door) {
-        keeper.answered(door);
         return this;
     }
 

@@ -4,6 +4,7 @@ package io.selvedge.node.report;
 
 import io.selvedge.fabric.trust.View;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.Subject;
 import java.util.SortedSet;
@@ -11,8 +12,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the connector to report to: one that can be reached, the same as long as it answers. A
- * connector reports to itself. Owned by one thread.
+ * Chooses the connector to report to: one that can be reached, the same as long as it answers. One
+ * with the authority reports to itself, and one without takes no reports. Owned by one thread.
  */
 final class Gateways {
     /** Silences in a row after which another one is tried. */
@@ -34,7 +35,7 @@ final class Gateways {
     /** The address of the connector; null while there is none within reach. */
     @Nullable IpAddress choose(View view, int silences) {
         var own = view.grant(self);
-        if (own != null && own.payload().isConnector()) {
+        if (own != null && takesReports(own.payload())) {
             return own.payload().fabricAddress();
         }
         if (silences > this.silences && silences % PATIENCE == 0) {
@@ -44,10 +45,14 @@ final class Gateways {
         var addresses =
                 reached.stream()
                         .map(view::grant)
-                        .filter(grant -> grant != null && grant.payload().isConnector())
+                        .filter(grant -> grant != null && takesReports(grant.payload()))
                         .map(grant -> grant.payload().fabricAddress())
                         .toList();
         return addresses.isEmpty() ? null : addresses.get(Math.floorMod(turn, addresses.size()));
+    }
+
+    private static boolean takesReports(Payload.NodeGrant node) {
+        return node.isConnector() && node.hasAuthority();
     }
 
     /** Whether a believed connector has this fabric address and record key. */
@@ -55,7 +60,7 @@ final class Gateways {
         var node = view.nodeAt(address);
         var grant = node == null ? null : view.grant(node);
         return grant != null
-                && grant.payload().isConnector()
+                && takesReports(grant.payload())
                 && grant.payload().recordKey().equals(key);
     }
 }

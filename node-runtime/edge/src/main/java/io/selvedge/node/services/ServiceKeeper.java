@@ -30,6 +30,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -135,14 +136,16 @@ public final class ServiceKeeper {
         if (now == null || own == null || own.payload().isConnector()) {
             return false;
         }
-        for (var peer : now.plan().peers().values()) {
-            var probed =
-                    peer.kind() == PeerPlan.Kind.CONNECTOR ? now.peers().get(peer.peer()) : null;
-            if (probed != null && probed.health() != Health.UNKNOWN) {
-                return probed.health() == Health.DEAD;
-            }
-        }
-        return now.view().pods(now.plan().self()).unheard();
+        var known =
+                now.plan().peers().values().stream()
+                        .filter(peer -> peer.kind() == PeerPlan.Kind.CONNECTOR)
+                        .flatMap(peer -> Stream.ofNullable(now.peers().get(peer.peer())))
+                        .map(LinkStates.Probed::health)
+                        .filter(health -> health != Health.UNKNOWN)
+                        .toList();
+        return known.isEmpty()
+                ? now.view().pods(now.plan().self()).unheard()
+                : known.stream().allMatch(Health.DEAD::equals);
     }
 
     /** Does what is due; gives in how many milliseconds more is, if nothing happens. */

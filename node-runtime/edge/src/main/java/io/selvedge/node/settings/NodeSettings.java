@@ -79,6 +79,7 @@ public record NodeSettings(
     static NodeSettings of(Config config) {
         var _ = ServiceSettings.of(config);
         var _ = NameSettings.of(config);
+        var _ = port(config, "stun-port");
         return new NodeSettings(
                 required(config, "name"),
                 Path.of(required(config, "data-dir")),
@@ -101,6 +102,11 @@ public record NodeSettings(
                 port(config, "authority.api-port"),
                 config.getInt("metrics.port") == 0 ? 0 : port(config, "metrics.port"),
                 config);
+    }
+
+    /** Where public nodes tell those behind NAT their mappings. */
+    public int stunPort() {
+        return port(all, "stun-port");
     }
 
     public ServiceSettings services() {

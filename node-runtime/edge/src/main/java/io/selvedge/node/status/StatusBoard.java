@@ -111,6 +111,7 @@ public final class StatusBoard {
     private static final Fabric NOTHING =
             new Fabric(null, new TreeMap<>(), false, false, new TreeMap<>(), Gossiped.NOTHING);
 
+    private final FlightRecorder flights = new FlightRecorder(() -> System.nanoTime() / 1_000_000);
     private final Faults faults = new Faults();
     private final Faults notes = new Faults();
     private final Heartbeats heartbeats = new Heartbeats(System::nanoTime);
@@ -129,6 +130,10 @@ public final class StatusBoard {
     private volatile Paths paths = new Paths(new TreeMap<>(), false);
 
     /** What is wrong now; anybody may say. */
+    public FlightRecorder flights() {
+        return flights;
+    }
+
     public Faults faults() {
         return faults;
     }
@@ -277,7 +282,9 @@ public final class StatusBoard {
      */
     public Health health() {
         var ways = tunnels.health().values().stream().map(PeerHealth::health).toList();
-        if (machine.plan() == null || (ways.isEmpty() && !paths.peers().isEmpty())) {
+        var plan = machine.plan();
+        if (plan == null
+                || (ways.isEmpty() && !(paths.peers().isEmpty() && plan.peers().isEmpty()))) {
             return Health.UNKNOWN;
         }
         if (!ways.isEmpty() && ways.stream().allMatch(Health.DEAD::equals)) {

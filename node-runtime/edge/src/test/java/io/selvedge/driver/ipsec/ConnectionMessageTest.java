@@ -56,7 +56,7 @@ class ConnectionMessageTest {
     }
 
     private static Message settings(Connection connection) {
-        return ConnectionMessage.of(connection).section(connection.name());
+        return ConnectionMessage.of(connection, 0).section(connection.name());
     }
 
     private static Connection connection(boolean initiator, IpAddress... remote) {

@@ -19,6 +19,7 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,6 +54,10 @@ public final class MemoryIkeDaemon {
         private final boolean initiator;
         private @Nullable Instant established;
         private @Nullable Sa peer;
+
+        /** The number of its second child; 0 while there is none. */
+        private long transit;
+
         private SortedSet<Cidr> local = Collections.emptySortedSet();
         private SortedSet<Cidr> remote = Collections.emptySortedSet();
 
@@ -122,6 +127,27 @@ public final class MemoryIkeDaemon {
             var sa = new Sa(++lastId, connection, true);
             associations.put(sa.id, sa);
             attempt(sa);
+        }
+    }
+
+    void widen(Connection connection) {
+        renew(sa -> sa.connection.equals(connection) && sa.transit == 0);
+    }
+
+    void rekey(long child) {
+        renew(sa -> sa.transit == child);
+    }
+
+    private void renew(Predicate<Sa> which) {
+        for (var sa : associations.values().stream().filter(which).toList()) {
+            var remote = network.reach(node, sa.connection.remoteId());
+            var peer = sa.peer;
+            if (remote != null && peer != null) {
+                sa.transit = ++lastId;
+                peer.transit = ++remote.lastId;
+                changed();
+                remote.changed();
+            }
         }
     }
 
@@ -205,6 +231,13 @@ public final class MemoryIkeDaemon {
                         "%08x".formatted(sa.peer == null ? 0 : sa.peer.id),
                         0,
                         0);
+        var children = new ArrayList<>(List.of(child));
+        var transit = sa.connection.transit();
+        if (transit != null && sa.transit != 0) {
+            children.add(
+                    new Association.Child(
+                            sa.transit, transit.local(), transit.remote(), "", "", 0, 0));
+        }
         return new Association(
                 sa.id,
                 sa.connection.name(),
@@ -217,6 +250,6 @@ public final class MemoryIkeDaemon {
                 established == null
                         ? Duration.ZERO
                         : Duration.between(established, clock.instant()),
-                sa.carries() ? List.of(child) : List.of());
+                sa.carries() ? children : List.of());
     }
 }

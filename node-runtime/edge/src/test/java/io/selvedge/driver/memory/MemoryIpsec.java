@@ -86,6 +86,16 @@ public final class MemoryIpsec implements IpsecBackend {
     }
 
     @Override
+    public void widen(IpsecResource.Connection connection) {
+        daemon.widen(connection);
+    }
+
+    @Override
+    public void rekey(long child) {
+        daemon.rekey(child);
+    }
+
+    @Override
     public void terminate(long id) {
         daemon.terminate(id);
     }

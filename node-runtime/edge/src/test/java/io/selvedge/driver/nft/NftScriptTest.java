@@ -78,7 +78,7 @@ class NftScriptTest {
     void aDeviceNameCannotSmuggleRules() {
         var planned =
                 new FilterResource.Skeleton(
-                        new TreeSet<>(List.of("x\" accept")), new TreeSet<>(), 1, 2, 3, 4);
+                        new TreeSet<>(List.of("x\" accept")), new TreeSet<>(), 1, 2, 3, 4, false);
         assertThatThrownBy(() -> NftScript.replaceTable(planned, List.of()))
                 .hasMessageContaining("is not a device name");
     }

@@ -10,6 +10,7 @@ import io.selvedge.model.Subject;
 import io.selvedge.node.health.Silence.Kind;
 import io.selvedge.paths.PeerHealth.Fault;
 import io.selvedge.paths.PeerHealth.Step;
+import io.selvedge.plan.Detours;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Reason;
 import java.util.List;
@@ -39,7 +40,8 @@ class ReasonsTest {
                         PeerPlan.Via.RELAY,
                         null,
                         List.of(),
-                        new Reason("a test", List.of()));
+                        new Reason("a test", List.of()),
+                        Detours.NONE);
         return new Silence(
                 plan, kind, new Way(new Probe(address, new Commands(List.of())), address), fell);
     }

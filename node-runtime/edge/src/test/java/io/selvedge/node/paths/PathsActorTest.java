@@ -73,12 +73,15 @@ class PathsActorTest {
                                         direct,
                                         routes,
                                         ledger,
+                                        board.flights(),
                                         _ -> {},
                                         (_, tos, answered) -> {
                                             probers.put(tos, answered);
                                             return new SilentProber();
                                         },
+                                        (_, _, _) -> new SilentProber(),
                                         _ -> new SilentKnocker(),
+                                        _ -> _ -> {},
                                         InstantSource.system()),
                                 board,
                                 busy::get));
@@ -145,9 +148,12 @@ class PathsActorTest {
                         direct,
                         routes,
                         new OperationLedger(),
+                        board.flights(),
                         _ -> {},
                         (_, _, _) -> new SilentProber(),
+                        (_, _, _) -> new SilentProber(),
                         _ -> new SilentKnocker(),
+                        _ -> _ -> {},
                         InstantSource.system());
         board.leave(new StatusBoard.Paths(new TreeMap<>(), false));
         kit.spawn(PathsActor.create(parts, board, busy::get)).tell(new PathsActor.Keep(plan));

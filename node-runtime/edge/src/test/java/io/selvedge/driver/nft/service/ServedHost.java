@@ -103,7 +103,8 @@ final class ServedHost implements AutoCloseable {
                         7946,
                         7948,
                         2551,
-                        0));
+                        0,
+                        false));
         all.add(new FilterResource.Services(Cidr.parse("10.100.0.0/24")));
         for (var family :
                 List.of(

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.model;
+
+/**
+ * Where connectors are reached at their public addresses (N4, N17).
+ *
+ * @param udp that leads to their port 4500; 0 for IKE's own, 500 and 4500
+ * @param tcp at which they take IKE and ESP in TCP (RFC 9329); 0 for none
+ */
+public record ConnectorPorts(int udp, int tcp) {
+    public static final ConnectorPorts USUAL = new ConnectorPorts(0, 0);
+}

@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.paths;
+
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Subject;
+import io.selvedge.plan.OverTcp;
+import io.selvedge.plan.PeerPlan;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/**
+ * Finds the connectors that answer by TCP and not by UDP (N17), and when UDP is back. While one is
+ * silent, its daemon is knocked at both ways; where neither answers, nothing changes. Owned by one
+ * thread; times are milliseconds of a clock that never jumps.
+ */
+final class UdpWatch {
+    /** Answers by one way that decide for it: those of three seconds. */
+    static final int ANSWERS = 6;
+
+    /** A tunnel that can stand does by then. */
+    static final long DOUBT_MILLIS = 2_000;
+
+    /** Answers that lie further apart are counted anew. */
+    private static final long GAP_MILLIS = 2_500;
+
+    private static final long TURN_MILLIS = 8_000;
+
+    private final Map<Subject, Long> turns = new HashMap<>();
+    private final Map<Subject, Long> doubted = new HashMap<>();
+    private final Map<Knock, Answers> answers = new HashMap<>();
+    private final SortedSet<Knock> knocks = new TreeSet<>();
+    private final Map<Knock, Knock> doors = new HashMap<>();
+
+    private record Answers(int count, long at) {}
+
+    void answered(Knock knock, long now) {
+        if (knocks.contains(knock)) {
+            answers.put(knock, new Answers(count(knock, now) + 1, now));
+        }
+    }
+
+    /** The connectors to reach by TCP from now on. */
+    Set<Subject> step(
+            List<PeerPlan> connectors, Observed observed, Set<IpAddress> silent, long now) {
+        var blocked = new TreeSet<Subject>();
+        var doubtful = new HashSet<Subject>();
+        knocks.clear();
+        doors.clear();
+        for (var peer : connectors) {
+            var connection = peer.overUdp();
+            if (peer.detours().tcpPort() == 0
+                    || connection == null
+                    || connection.remoteAddresses().isEmpty()) {
+                continue;
+            }
+            var address = address(peer, connection.remoteAddresses(), now);
+            var udp =
+                    connection.remotePorts().stream()
+                            .map(port -> new Knock(address, port))
+                            .toList();
+            var door = new Knock(OverTcp.door(peer), OverTcp.PORT);
+            doors.put(door, new Knock(address, peer.detours().tcpPort()));
+            if (peer.detours().overUdp() != null) {
+                knocks.addAll(udp);
+                if (udp.stream().anyMatch(each -> count(each, now) < ANSWERS)) {
+                    blocked.add(peer.peer());
+                }
+            } else if (silent.contains(peer.address())
+                    || Tunnels.with(peer, observed).own().isEmpty()) {
+                doubtful.add(peer.peer());
+                if (now - doubted.computeIfAbsent(peer.peer(), _ -> now) >= DOUBT_MILLIS) {
+                    knocks.addAll(udp);
+                    knocks.add(door);
+                }
+                if (count(door, now) >= ANSWERS
+                        && udp.stream().anyMatch(each -> count(each, now) == 0)) {
+                    blocked.add(peer.peer());
+                }
+            }
+        }
+        doubted.keySet().retainAll(doubtful);
+        answers.keySet().retainAll(knocks);
+        return blocked;
+    }
+
+    /** Of several, each in turn while it is in doubt; then the one that was last. */
+    private IpAddress address(PeerPlan peer, List<IpAddress> all, long now) {
+        var since = doubted.get(peer.peer());
+        if (since != null && count(new Knock(OverTcp.door(peer), OverTcp.PORT), now) == 0) {
+            turns.put(peer.peer(), (now - since) / TURN_MILLIS);
+        }
+        return all.get(Math.floorMod(turns.getOrDefault(peer.peer(), 0L), all.size()));
+    }
+
+    private int count(Knock knock, long now) {
+        var known = answers.get(knock);
+        return known == null || now - known.at() > GAP_MILLIS ? 0 : known.count();
+    }
+
+    SortedSet<Knock> knocks() {
+        return knocks;
+    }
+
+    /** By each door on loopback, the TCP port that it leads to. */
+    Map<Knock, Knock> doors() {
+        return doors;
+    }
+}

@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan;
+
+import io.selvedge.model.Mapping;
+import io.selvedge.plan.IpResource.PathRoute;
+import io.selvedge.plan.IpsecResource.Connection;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The ways to a peer beside the plain one.
+ *
+ * @param elsewhere on a connector: the peer says that it holds others, which pass its packets on
+ * @param punch null unless the tunnel leads through two NATs
+ * @param tcpPort of the connector among the two, for where UDP does not pass; 0 for none
+ * @param overUdp while the tunnel goes by that port, the connection that is planned otherwise
+ * @param relays whether the peer is an edge that relays for this node
+ * @param byEdge what makes packets to the peer go by such an edge
+ */
+public record Detours(
+        boolean elsewhere,
+        @Nullable Punch punch,
+        int tcpPort,
+        @Nullable Connection overUdp,
+        boolean relays,
+        List<PathRoute> byEdge) {
+    public static final Detours NONE = new Detours(false, null, 0, null, false, List.of());
+
+    public Detours {
+        byEdge = List.copyOf(byEdge);
+    }
+
+    /** Where each of the two is outside of its NAT. */
+    public record Punch(Mapping here, Mapping there) {}
+}

@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.paths;
+
+import static io.selvedge.plan.Fabrics.subject;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.fabric.record.Statement;
+import io.selvedge.model.HeldConnectors;
+import io.selvedge.plan.Connectors;
+import io.selvedge.plan.Fabrics;
+import io.selvedge.plan.Fabrics.Attachment;
+import io.selvedge.plan.Fabrics.NodeShape;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongFunction;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class ConnectorFailoverTest {
+    private static final Predicate<String> ALL = Set.of("node0", "node2")::contains;
+    private static final int SECOND = 2;
+
+    private final Random random = new Random(7);
+    private long now;
+
+    private static List<Statement> fabric(int... edges) {
+        var shapes =
+                IntStream.concat(IntStream.of(SECOND), IntStream.of(edges))
+                        .mapToObj(
+                                number -> new NodeShape(number, "site" + number, Attachment.NATED))
+                        .toList();
+        return Fabrics.withConnector(SECOND, Fabrics.of(shapes, Map.of()));
+    }
+
+    private PlayedEdge settled() {
+        var edge = new PlayedEdge(Fabrics.plan(1, Fabrics.view(fabric(1))));
+        run(edge, 10_000, ALL, ALL);
+        assertThat(edge.takes()).isEqualTo(edge.best());
+        var _ = edge.done();
+        return edge;
+    }
+
+    private void run(
+            PlayedEdge edge, long millis, Predicate<String> up, Predicate<String> answers) {
+        for (long end = now + millis; now < end; now += PlayedEdge.STEP) {
+            edge.step(now, up, answers);
+        }
+    }
+
+    @Test
+    void n7_whileAllAnswerNothingIsDone() {
+        var edge = settled();
+        run(edge, 600_000, ALL, ALL);
+        assertThat(edge.done()).isEmpty();
+        assertThat(edge.said())
+                .containsExactly(
+                        new HeldConnectors(
+                                Connectors.preferred(
+                                        subject(1), List.of(subject(0), subject(SECOND)))));
+    }
+
+    @Test
+    void n7_aSilentConnectorIsLeftWithoutAnyExchange() {
+        var edge = settled();
+        Predicate<String> other = Predicate.not(edge.best()::equals);
+        run(edge, (ConnectorWatch.MISSES + 1) * PlayedEdge.STEP, other, other);
+
+        assertThat(edge.done()).singleElement().isInstanceOf(PathAction.Terminate.class);
+        assertThat(edge.takes()).isNotIn(edge.best(), "none");
+        assertThat(edge.said())
+                .singleElement()
+                .matches(said -> said instanceof HeldConnectors(var held) && held.size() == 1);
+    }
+
+    @Test
+    void n7_anUplinkThatIsCutOrLosesMuchCondemnsNobody() {
+        var edge = settled();
+        run(edge, 15_000, _ -> false, _ -> false);
+        run(edge, 120_000, ALL, _ -> random.nextInt(100) >= 20);
+        assertThat(edge.done()).isEmpty();
+    }
+
+    @Test
+    void n7_aConnectorThatAloneLosesMuchIsLeftAndNotReturnedTo() {
+        var edge = settled();
+        var count = new AtomicInteger();
+        Predicate<String> answers =
+                name -> !name.equals(edge.best()) || count.incrementAndGet() % 2 == 0;
+        run(edge, 8_000, ALL, answers);
+        assertThat(edge.done()).first().matches(action -> action.cause().contains("loses probes"));
+
+        run(edge, 120_000, ALL, answers);
+        assertThat(edge.done()).isEmpty();
+        assertThat(edge.takes()).isNotIn(edge.best(), "none");
+    }
+
+    @Test
+    void n7_aConnectorThatFallsAgainAtOnceIsWaitedForLonger() {
+        var edge = settled();
+        Predicate<String> other = Predicate.not(edge.best()::equals);
+        var returns = new ArrayList<Long>();
+        for (int i = 0; i < 4; i++) {
+            run(edge, 2_000, other, other);
+            long from = now;
+            while (!edge.takes().equals(edge.best()) && now - from < 600_000) {
+                run(edge, 1, ALL, ALL);
+            }
+            returns.add(now - from);
+        }
+        assertThat(returns).isSorted();
+        assertThat(returns.getLast())
+                .isBetween(8 * Failover.PROOF_MILLIS, 20 * Failover.PROOF_MILLIS);
+    }
+
+    @Test
+    void n7_aThousandEdgesLeaveAtOnceAndReturnAHundredInASecond() {
+        var edges =
+                IntStream.range(256, 1_256)
+                        .mapToObj(number ->
+                                new PlayedEdge(Fabrics.plan(number, Fabrics.view(fabric(number)))))
+                        .toList();
+        Predicate<String> second = name -> name.equals("node" + SECOND);
+        all(edges, 30_000, ALL);
+        assertThat(edges).filteredOn(edge -> second.test(edge.takes())).hasSizeBetween(450, 550);
+        edges.forEach(PlayedEdge::done);
+
+        all(edges, 1_000, second);
+        assertThat(edges).allMatch(edge -> second.test(edge.takes()));
+        assertThat(edges.stream().flatMap(edge -> edge.done().stream()))
+                .as("asked of the one that is left")
+                .allMatch(action -> !second.test(action.peer()));
+
+        for (int i = 0; i < 25; i++) {
+            all(edges, 12 * PlayedEdge.STEP, ALL);
+            assertThat(
+                            edges.stream()
+                                    .flatMap(edge -> edge.done().stream())
+                                    .filter(PathAction.Widen.class::isInstance))
+                    .hasSizeLessThanOrEqualTo(100);
+        }
+        assertThat(edges).allMatch(edge -> edge.takes().equals(edge.best()));
+    }
+
+    private void all(List<PlayedEdge> edges, long millis, Predicate<String> up) {
+        for (long end = now + millis; now < end; now += PlayedEdge.STEP) {
+            edges.forEach(edge -> edge.step(now, up, up));
+        }
+    }
+
+    @Test
+    void n7_aConnectorPassesOnWhatIsForAnEdgeThatHasLeftIt() {
+        var records = new ArrayList<>(fabric(1));
+        var held = Fabrics.plan(0, Fabrics.view(records));
+        records.add(Fabrics.word(1, new HeldConnectors(List.of(subject(SECOND)))));
+        var left = Fabrics.plan(0, Fabrics.view(records));
+        var connection =
+                Objects.requireNonNull(
+                        Objects.requireNonNull(held.peers().get(subject(1))).connection());
+        var wide = Objects.requireNonNull(connection.transit());
+        LongFunction<Observed> seen =
+                packets ->
+                        new Observed(
+                                        List.of(
+                                                new Association(
+                                                        1,
+                                                        connection.name(),
+                                                        "node1",
+                                                        Association.State.ESTABLISHED,
+                                                        false,
+                                                        Fabrics.underlay(0),
+                                                        Fabrics.underlay(1),
+                                                        4500,
+                                                        Duration.ZERO,
+                                                        List.of(
+                                                                new Association.Child(
+                                                                        1,
+                                                                        connection.localSelectors(),
+                                                                        connection
+                                                                                .remoteSelectors(),
+                                                                        "",
+                                                                        "",
+                                                                        packets,
+                                                                        0),
+                                                                new Association.Child(
+                                                                        2,
+                                                                        wide.local(),
+                                                                        wide.remote(),
+                                                                        "",
+                                                                        "",
+                                                                        0,
+                                                                        0)))),
+                                        List.of(),
+                                        new TreeSet<>())
+                                .adoptedBy(held);
+        var logic = new PathLogic(new ProbeLog());
+
+        logic.step(held, seen.apply(1), 0);
+        assertThat(logic.step(left, seen.apply(2), 3_000).actions())
+                .as("a word from before the tunnel")
+                .noneMatch(PathAction.Terminate.class::isInstance);
+        logic.step(held, seen.apply(3), Handover.YOUNG_MILLIS);
+        assertThat(logic.step(left, seen.apply(4), Handover.YOUNG_MILLIS + 1).actions())
+                .anyMatch(PathAction.Terminate.class::isInstance);
+
+        var nothing = new Observed(List.of(), List.of(), new TreeSet<>());
+        assertThat(logic.step(left, nothing, 20_000).routes().keySet())
+                .anyMatch(route -> route.startsWith("path " + Fabrics.pods(1)));
+        assertThat(logic.step(held, nothing, 21_000).routes())
+                .as("or two would pass it to each other for ever")
+                .isEmpty();
+    }
+}

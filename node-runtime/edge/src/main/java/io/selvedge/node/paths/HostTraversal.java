@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.paths;
+
+import io.selvedge.node.status.Faults;
+import io.selvedge.paths.Errands;
+import io.selvedge.paths.Knock;
+import io.selvedge.paths.Reflection;
+import io.selvedge.plan.IpsecResource;
+import io.selvedge.plan.NodeDefaults;
+import io.selvedge.plan.OverTcp;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Through NATs, and past firewalls that drop UDP, by this machine's sockets. */
+public final class HostTraversal implements Traversal {
+
+    private final int stunPort;
+    private final Consumer<Reflection> reflected;
+    private final Faults faults;
+    private final StunServer stun;
+    private final Map<Knock, LoopbackDoor> doors = new HashMap<>();
+    private @Nullable SharedPort shared;
+    private boolean wanted;
+    private @Nullable TcpEntrance entrance;
+
+    /**
+     * Opens nothing yet.
+     *
+     * @param stunPort equal on all nodes of a fabric
+     * @param reflected told by any thread
+     * @param faults told of a port that cannot be had
+     */
+    public HostTraversal(int stunPort, Consumer<Reflection> reflected, Faults faults) {
+        this.stunPort = stunPort;
+        this.reflected = reflected;
+        this.faults = faults;
+        this.stun = new StunServer(stunPort);
+    }
+
+    @Override
+    public void keep(Errands errands) {
+        stun.answer(errands.askers());
+        attempt("doors", "UDP port %d of loopback", OverTcp.PORT, () -> keep(errands.doors()));
+        attempt(
+                "tcp",
+                "TCP port %d, the Fabric's connectorTCPPort,",
+                errands.tcpPort(),
+                () -> listen(errands.tcpPort()));
+        attempt("holes", "UDP port %d", NodeDefaults.STAND_IN_PORT, () -> send(errands));
+    }
+
+    private interface Opening {
+        void run() throws IOException;
+    }
+
+    private void attempt(String part, String which, int port, Opening opening) {
+        try {
+            opening.run();
+            faults.clear(part);
+        } catch (IOException taken) {
+            faults.say(
+                    part,
+                    "%s cannot be had (%s): end what holds it"
+                            .formatted(
+                                    which.replace("%d", Integer.toString(port)),
+                                    taken.getMessage()));
+        }
+    }
+
+    private void send(Errands errands) throws IOException {
+        if (shared == null
+                && (wanted || !errands.punches().isEmpty() || !errands.reflectors().isEmpty())) {
+            wanted = true;
+            shared = new SharedPort(NodeDefaults.STAND_IN_PORT, reflected);
+        }
+        if (shared != null) {
+            errands.punches().forEach(shared::punch);
+            if (!errands.reflectors().isEmpty()) {
+                shared.ask(errands.reflectors(), stunPort);
+            }
+        }
+    }
+
+    private void keep(Map<Knock, Knock> wanted) throws IOException {
+        Map.copyOf(doors)
+                .forEach((at, door) -> {
+                    if (!door.leadsTo(wanted.get(at))) {
+                        door.close();
+                        doors.remove(at);
+                    }
+                });
+        for (var door : wanted.entrySet()) {
+            if (!doors.containsKey(door.getKey())) {
+                doors.put(door.getKey(), new LoopbackDoor(door.getKey(), door.getValue()));
+            }
+        }
+    }
+
+    private void listen(int port) throws IOException {
+        if (entrance != null && entrance.port() != port) {
+            entrance.close();
+            entrance = null;
+        }
+        if (entrance == null && port != 0) {
+            entrance = new TcpEntrance(port, IpsecResource.Connection.NAT_PORT);
+        }
+    }
+
+    @Override
+    public void close() {
+        stun.close();
+        doors.values().forEach(LoopbackDoor::close);
+        UdpChannels.close(entrance);
+        UdpChannels.close(shared);
+    }
+}

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.paths;
+
+import io.selvedge.model.IpAddress;
+import io.selvedge.paths.Reflection;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/** Binding requests and their answers, for IPv4 (RFC 8489, 5 and 14.2). */
+final class StunMessage {
+    /** More than any of ours has. */
+    static final int SIZE_MAX = 256;
+
+    static final int ID_SIZE = 12;
+
+    private static final int HEADER = 20;
+    private static final int ID_AT = 8;
+    private static final short REQUEST = 0x0001;
+    private static final short SUCCESS = 0x0101;
+    private static final int COOKIE = 0x2112A442;
+    private static final short XOR_MAPPED_ADDRESS = 0x0020;
+    private static final short IPV4 = 1;
+    private static final short VALUE = 8;
+    private static final short ATTRIBUTE = 4 + VALUE;
+
+    private StunMessage() {}
+
+    static ByteBuffer request(byte[] id) {
+        return ByteBuffer.allocate(HEADER)
+                .putShort(REQUEST)
+                .putShort((short) 0)
+                .putInt(COOKIE)
+                .put(id)
+                .flip();
+    }
+
+    /** Tells who asks from where he comes; null for what is no request. */
+    static @Nullable ByteBuffer answer(byte[] request, InetSocketAddress from) {
+        var address = from.getAddress().getAddress();
+        if (!is(REQUEST, request) || address.length != Integer.BYTES) {
+            return null;
+        }
+        return ByteBuffer.allocate(HEADER + ATTRIBUTE)
+                .putShort(SUCCESS)
+                .putShort(ATTRIBUTE)
+                .putInt(COOKIE)
+                .put(request, ID_AT, ID_SIZE)
+                .putShort(XOR_MAPPED_ADDRESS)
+                .putShort(VALUE)
+                .putShort(IPV4)
+                .putShort((short) (from.getPort() ^ (COOKIE >>> 16)))
+                .putInt(ByteBuffer.wrap(address).getInt() ^ COOKIE)
+                .flip();
+    }
+
+    /** What the answer to the request of this id says; null for anything else. */
+    static @Nullable Reflection read(byte[] answer, byte[] id, IpAddress reflector) {
+        if (!is(SUCCESS, answer) || !Arrays.equals(answer, ID_AT, HEADER, id, 0, ID_SIZE)) {
+            return null;
+        }
+        var bytes = ByteBuffer.wrap(answer);
+        for (int at = HEADER;
+                at + ATTRIBUTE <= answer.length;
+                at += 4 + ((Short.toUnsignedInt(bytes.getShort(at + 2)) + 3) & ~3)) {
+            int port = Short.toUnsignedInt(bytes.getShort(at + 6)) ^ (COOKIE >>> 16);
+            if (bytes.getShort(at) == XOR_MAPPED_ADDRESS
+                    && bytes.getShort(at + 4) == IPV4
+                    && port != 0) {
+                var address =
+                        ByteBuffer.allocate(Integer.BYTES).putInt(bytes.getInt(at + 8) ^ COOKIE);
+                return new Reflection(reflector, IpAddress.of(address.array()), port);
+            }
+        }
+        return null;
+    }
+
+    private static boolean is(short type, byte[] message) {
+        var bytes = ByteBuffer.wrap(message);
+        return message.length >= HEADER && bytes.getShort(0) == type && bytes.getInt(4) == COOKIE;
+    }
+}

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.node.status.StatusBoard;
+import io.selvedge.node.testing.SmallFabric;
+import io.selvedge.paths.Health;
+import org.junit.jupiter.api.Test;
+
+class StartingHealthTest {
+    @Test
+    void aNodeWithPeersDoesNotCarryBeforeAnyOfThemWasLookedAt() {
+        var board = new StatusBoard();
+        board.leave(new StatusBoard.Machine(new SmallFabric("127.0.86.0/24", 1).plan(1), true));
+        assertThat(board.health()).isEqualTo(Health.UNKNOWN);
+    }
+}
