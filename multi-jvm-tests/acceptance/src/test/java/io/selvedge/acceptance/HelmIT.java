@@ -94,7 +94,7 @@ class HelmIT {
                 lab.kubectl(List.of("apply", "-f", FABEDGE.resolve("objects.yaml").toString())),
                 "");
         assertThat(migrate("inspect"))
-                .contains("clusterCIDR: [10.244.0.0/16]", "cniType: flannel", "punches holes");
+                .contains("clusterCIDR: [10.244.0.0/16]", "cniType: flannel", "UDP 3478");
         assertThat(migrate("prepare")).contains("keeps its 1 edges");
         List.of("cloud1", "edge1", "edge2").forEach(node -> before.put(node, state(node)));
         Thread.ofVirtual()

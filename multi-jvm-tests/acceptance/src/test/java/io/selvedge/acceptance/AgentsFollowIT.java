@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.acceptance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.lab.Await;
+import io.selvedge.lab.Cut;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The example beside Flannel, with a second connector. */
+class AgentsFollowIT {
+    private static final Duration SOON = Duration.ofSeconds(12);
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+
+    private static final Map<String, List<String>> MORE =
+            Map.of(
+                    "fabric.yaml",
+                            List.of(
+                                    "connectors: [",
+                                    "connectors: [{ node: cloud3, publicAddresses: [10.99.1.4] }, "),
+                    "lab.yaml",
+                            List.of(
+                                    "  pods:\n",
+                                    "    - { name: cloud3, site: cloud, address: 10.99.1.4 }\n  pods:\n    - { name: cloud3-a, node: cloud3 }\n"),
+                    "nodes.yaml",
+                            List.of(
+                                    "apiVersion: v1\nkind: Node\nmetadata:\n  name: edge1",
+                                    """
+                                    apiVersion: v1
+                                    kind: Node
+                                    metadata: { name: cloud3, labels: { node-role.kubernetes.io/connector: agent } }
+                                    spec: { podCIDRs: [10.244.3.0/24] }
+                                    status: { addresses: [{ type: InternalIP, address: 10.99.1.4 }] }
+                                    ---
+                                    apiVersion: v1
+                                    kind: Node
+                                    metadata:
+                                      name: edge1\
+                                    """));
+
+    @Test
+    void n7_aCloudAgentReachesAnEdgeByTheConnectorThatThisHolds(@TempDir Path folder)
+            throws IOException {
+        for (var more : MORE.entrySet()) {
+            var text =
+                    Files.readString(
+                            LabUnderTest.checkout()
+                                    .resolve("examples/flannel")
+                                    .resolve(more.getKey()));
+            Files.writeString(
+                    folder.resolve(more.getKey()),
+                    text.replace(more.getValue().getFirst(), more.getValue().getLast()));
+        }
+        try (var fabric = LabUnderTest.up("follow", folder)) {
+            var lab = fabric.lab();
+            assertThat(Await.until(PATIENCE, () -> fabric.status("edge1").isOnItsBestConnector()))
+                    .isTrue();
+            var first = fabric.status("edge1").connectors().getFirst();
+            var second = fabric.status("edge1").connectors().getLast();
+            awaitRoute(fabric, first);
+
+            for (var cut : List.of(Cut.of("edge1", first), Cut.of(first, null))) {
+                try (var pinger = fabric.ping("cloud2", "edge1");
+                        var within = fabric.ping("cloud2", second)) {
+                    LabUnderTest.untilAnswered(List.of(pinger, within), PATIENCE);
+                    lab.cut(cut);
+                    awaitRoute(fabric, second);
+                    LabUnderTest.untilAnswered(List.of(pinger), SOON);
+                    fabric.figure("cut %s: %s".formatted(cut, LabUnderTest.stop(pinger)));
+                    assertThat(LabUnderTest.stop(within).lostAt()).isEmpty();
+                }
+
+                lab.healAll();
+                assertThat(
+                                Await.until(
+                                        PATIENCE,
+                                        () -> fabric.status("edge1").isOnItsBestConnector()))
+                        .isTrue();
+                awaitRoute(fabric, first);
+            }
+            assertThat(fabric.clearTextPackets()).isZero();
+        }
+    }
+
+    private static void awaitRoute(LabUnderTest fabric, String connector) {
+        var hop = connector.equals("cloud1") ? "via 10.244.0.0 " : "via 10.244.3.0 ";
+        Supplier<String> routes = () -> fabric.run("cloud2", "ip", "route", "show", "table", "223");
+        assertThat(Await.until(SOON, () -> routes.get().contains(hop))).as(routes).isTrue();
+    }
+}

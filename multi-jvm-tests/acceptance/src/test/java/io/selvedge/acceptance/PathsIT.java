@@ -1,0 +1,323 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.acceptance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.lab.Await;
+import io.selvedge.lab.Cut;
+import io.selvedge.lab.Exec;
+import io.selvedge.lab.NodeAnswer;
+import io.selvedge.lab.Outage;
+import io.selvedge.lab.Pinger;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Two connectors, and an edge behind each kind of NAT: what befalls them, under ping. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class PathsIT {
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+
+    /** Well below what dead peer detection takes; 'selvedge bench failover' has the figure. */
+    private static final Duration SOON = Duration.ofSeconds(12);
+
+    /** Back for less, a connector that goes again is waited for twice as long. */
+    private static final Duration FORGIVEN = Duration.ofSeconds(7);
+
+    private static final Path EXAMPLE = LabUnderTest.checkout().resolve("examples/paths");
+
+    /** By the kinds of their NATs: see the example's lab.yaml. */
+    private static final List<String> PUNCHED =
+            List.of("1-2", "1-5", "2-5", "3-5", "3-6", "3-7", "6-7");
+
+    private LabUnderTest fabric;
+
+    @BeforeAll
+    void up() {
+        fabric = LabUnderTest.up("paths", EXAMPLE);
+    }
+
+    @AfterAll
+    void down() {
+        try (var lab = fabric) {
+            assertThat(lab.clearTextPackets()).isZero();
+        }
+    }
+
+    @BeforeEach
+    void calm() {
+        awaitCalm();
+    }
+
+    @Test
+    @Order(1)
+    void n5_holesComeAboutWhereTheNatsLetThem() {
+        for (var pair : PUNCHED) {
+            var ends = Stream.of(pair.split("-", -1)).map(number -> "edge" + number).toList();
+            until(
+                    pair + " are direct",
+                    () ->
+                            fabric.path(ends.getFirst(), ends.getLast()).equals("direct")
+                                    && fabric.path(ends.getLast(), ends.getFirst())
+                                            .equals("direct"));
+        }
+        assertThat(way("edge1", "edge3")).matches("relay \\(cloud[12]\\)");
+        assertThat(fabric.run("edge1-a", "ping", "-c1", "-W5", fabric.lab().podAddress("edge2-a")))
+                .contains("ttl=62");
+    }
+
+    @Test
+    @Order(2)
+    void n5_aMappingThatChangesIsPunchedAnew() {
+
+        // In a zone of its own the carrier's NAT has forgotten all, and it takes another port.
+        Exec.must(
+                List.of("ip", "netns", "exec", "selv-paths-box-carrier-outer", "nft", "-f", "-"),
+                """
+                insert rule inet box postrouting oifname "wan" udp sport 4500 masquerade to :15500
+                table inet anew { chain each { type filter hook prerouting priority raw; ct zone set 1; }; }
+                """);
+
+        for (var peer : List.of("edge1", "edge5")) {
+            until(
+                    peer + " is direct by the new port",
+                    () ->
+                            associations(peer, "direct").contains("[15500]")
+                                    && fabric.path(peer, "edge2").equals("direct")
+                                    && fabric.path("edge2", peer).equals("direct"));
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(Outage.class)
+    @Order(3)
+    void n7_anotherConnectorTakesOverAndTheFirstGetsItsEdgesBack(Outage outage) {
+        var first = carrier("edge1");
+        var other = first.equals("cloud1") ? "cloud2" : "cloud1";
+        var pingers = List.of(fabric.ping("edge1", "edge3"), fabric.ping("edge1", other));
+        try {
+            LabUnderTest.untilAnswered(pingers, PATIENCE);
+            outage.begin(fabric.lab(), first);
+            try {
+                assertThat(
+                                Await.until(
+                                        SOON,
+                                        () ->
+                                                carrier("edge1").equals(other)
+                                                        && carrier("edge3").equals(other)))
+                        .as("both have left %s", first)
+                        .isTrue();
+                LabUnderTest.untilAnswered(pingers, SOON);
+                fabric.figure(outage + ": " + Pinger.stop(pingers));
+                pingers = List.of(fabric.ping("edge1", "edge3"), fabric.ping("edge1", other));
+            } finally {
+                outage.end(fabric.lab(), first);
+            }
+            until("edge1 is back", () -> carrier("edge1").equals(first));
+            awaitCalm();
+            Await.pass(FORGIVEN);
+            assertThat(Pinger.stop(pingers))
+                    .allSatisfy(
+                            report -> assertThat(report.lostAt()).as(report.toString()).isEmpty());
+        } finally {
+            pingers.forEach(Pinger::close);
+        }
+    }
+
+    @Test
+    @Order(4)
+    void n7_edgesThatHaveNoConnectorInCommonTalkByBoth() {
+        var lab = fabric.lab();
+        try (var relayed = fabric.ping("edge1", "edge3");
+                var behind = fabric.ping("cloud1", "edge1")) {
+            LabUnderTest.untilAnswered(List.of(relayed, behind), SOON);
+            lab.cut(Cut.of("edge1", "cloud1"));
+            lab.cut(Cut.of("edge3", "cloud2"));
+            assertThat(
+                            Await.until(
+                                    SOON,
+                                    () ->
+                                            carrier("edge1").equals("cloud2")
+                                                    && carrier("edge3").equals("cloud1")))
+                    .isTrue();
+            LabUnderTest.untilAnswered(List.of(relayed, behind), SOON);
+            fabric.figure("half cut: " + Pinger.stop(List.of(relayed, behind)));
+            assertThat(fabric.run("edge1-a", "ping", "-c1", "-W5", lab.podAddress("edge3-a")))
+                    .contains("ttl=60");
+        } finally {
+            lab.healAll();
+        }
+    }
+
+    @Test
+    @Order(5)
+    void n17_whereUdpIsDroppedTunnelsGoByTcpUntilItIsBack() {
+        fabric.run(
+                "box-office",
+                "nft",
+                "table inet strict { chain each { type filter hook forward priority -10; meta l4proto udp drop; }; }");
+        try {
+            until(
+                    "both go by TCP",
+                    () ->
+                            Stream.of("cloud1", "cloud2")
+                                    .allMatch(
+                                            connector -> way("edge3", connector).contains("tcp")));
+            awaitCalm();
+            assertThat(
+                            fabric.run(
+                                    "edge3-a",
+                                    "ping",
+                                    "-c1",
+                                    "-W5",
+                                    "-s1372",
+                                    "-Mdo",
+                                    fabric.lab().podAddress("edge1-a")))
+                    .contains("1 received");
+        } finally {
+            fabric.run("box-office", "nft", "delete table inet strict");
+        }
+        until(
+                "both go by UDP",
+                () ->
+                        Stream.of("cloud1", "cloud2")
+                                .allMatch(connector ->
+                                        way("edge3", connector)
+                                                .matches("direct( \\(standby\\))?")));
+    }
+
+    @Test
+    @Order(6)
+    void n4_connectorsAreReachedAtAnotherPort(@TempDir Path folder) throws IOException {
+        for (var box : List.of("box-cloud1", "box-cloud2")) {
+            fabric.run(
+                    box,
+                    "nft",
+                    "table ip door { chain in { type nat hook prerouting priority dstnat; iifname wan udp dport 4567 dnat to :4500; }; }");
+        }
+        fabric.lab()
+                .applyManifests(
+                        Files.writeString(
+                                folder.resolve("fabric.yaml"),
+                                Files.readString(EXAMPLE.resolve("fabric.yaml"))
+                                        + "  connectorPort: 4567\n"));
+
+        until(
+                "edge1 goes there alone",
+                () -> {
+                    var all = associations("edge1", "charon");
+
+                    return all.contains("10.99.1.2[4567]")
+                            && all.contains("10.99.2.2[4567]")
+                            && !all.contains("[4500]");
+                });
+        awaitCalm();
+    }
+
+    @Test
+    @Order(7)
+    void n5_withoutAnyConnectorAnEdgeRelaysWithinItsCommunity() {
+        var lab = fabric.lab();
+        try (var pinger = fabric.ping("edge1", "edge3")) {
+            LabUnderTest.untilAnswered(List.of(pinger), SOON);
+            lab.cut(Cut.of("cloud1", null));
+            lab.cut(Cut.of("cloud2", null));
+            until(
+                    "edge4 relays",
+                    () ->
+                            way("edge1", "edge3").equals("relay (edge4)")
+                                    && way("edge3", "edge1").equals("relay (edge4)"));
+            LabUnderTest.untilAnswered(List.of(pinger), SOON);
+            fabric.figure("no connector: " + LabUnderTest.stop(pinger));
+            var stranger =
+                    lab.netns("edge1-a")
+                            .command(List.of("ping", "-c1", "-W1", lab.podAddress("edge6-a")));
+            assertThat(Exec.run(stranger, "").code()).isNotZero();
+        } finally {
+            lab.healAll();
+        }
+        until("a connector relays", () -> way("edge1", "edge3").startsWith("relay (cloud"));
+    }
+
+    @Test
+    @Order(8)
+    void r7_whatBothEndsSawOfAFailureIsInOneFile() {
+        var flights = fabric.lab().files().resolve("nodes/edge1/data/flights").toString();
+        until(
+                "a file tells of both ends",
+                () ->
+                        Exec.run(
+                                                List.of(
+                                                        "grep",
+                                                        "-rE",
+                                                        "  cloud[12]  (path|probes): ",
+                                                        flights),
+                                                "")
+                                        .code()
+                                == 0);
+        assertThat(Exec.must(List.of("grep", "-rh", "", flights), ""))
+                .containsPattern("edge1   terminate: .*silent, while another connector answers")
+                .contains("packets: ");
+    }
+
+    /** All carry, and every edge has said where it is to be sought. */
+    private void awaitCalm() {
+        assertThat(
+                        Await.until(
+                                PATIENCE,
+                                () ->
+                                        fabric.lab().notCarrying().isEmpty()
+                                                && Stream.of("edge1", "edge3")
+                                                        .allMatch(edge ->
+                                                                fabric.status(edge)
+                                                                        .isOnItsBestConnector())))
+                .as(() -> fabric.lab().snapshot().table())
+                .isTrue();
+    }
+
+    private void until(String what, BooleanSupplier holds) {
+        assertThat(Await.until(PATIENCE, holds))
+                .as(() -> what + "\n" + fabric.lab().snapshot().table())
+                .isTrue();
+    }
+
+    private String associations(String node, String daemon) {
+        return fabric.run(
+                node,
+                "swanctl",
+                "--list-sas",
+                "--uri",
+                "unix://%s/nodes/%s/data/%s/charon.vici"
+                        .formatted(fabric.lab().files(), node, daemon));
+    }
+
+    private String carrier(String edge) {
+        return fabric.status(edge).connectors().stream().findFirst().orElse("none");
+    }
+
+    private String way(String node, String peer) {
+        return tunnel(node, peer).way();
+    }
+
+    private NodeAnswer.Tunnel tunnel(String node, String peer) {
+        return Objects.requireNonNull(fabric.status(node).tunnel(peer));
+    }
+}
