@@ -14,6 +14,8 @@ import picocli.CommandLine.Command;
             StartCommand.class,
             AnswersCommand.class,
             RebootCommand.class,
+            FailoverCommand.class,
+            TunnelsCommand.class,
             KubernetesCommand.class,
             FloodCommand.class,
             ServicesCommand.class,

@@ -12,7 +12,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.security.SecureRandom;
+import java.util.List;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * So many more edges for the demo's fabric, ten to a site and none with a machine, and as many
@@ -44,6 +48,16 @@ record Crowd(int size) {
                     StandardOpenOption.CREATE,
                     StandardOpenOption.APPEND);
         }
+    }
+
+    /** Without the Services. */
+    void writeNodes(Path folder) throws IOException {
+        Files.writeString(
+                folder.resolve("crowd.yaml"),
+                IntStream.range(0, size)
+                        .mapToObj(this::manifests)
+                        .map(text -> text.substring(0, text.indexOf("---", 1)))
+                        .collect(Collectors.joining()));
     }
 
     private String manifests(int i) {
@@ -88,14 +102,15 @@ record Crowd(int size) {
         return "10.244.%d.%d".formatted(128 + node / 16, node % 16 * 16 + host);
     }
 
-    void register(RegistrationsFolder registrations) throws IOException {
+    /** Gives their IKE keys. */
+    List<IkeKeys> register(RegistrationsFolder registrations) throws IOException {
         var random = new SecureRandom();
+        var all = Stream.generate(() -> IkeKeys.generate(random)).limit(size).toList();
         for (int i = 0; i < size; i++) {
-            var keys =
-                    new NodeKeys(
-                            RecordKeys.generate(random).recordKey(),
-                            IkeKeys.generate(random).ikeKey());
+            var keys = new NodeKeys(RecordKeys.generate(random).recordKey(), all.get(i).ikeKey());
+
             registrations.put("off" + i, new RegisteredNode(keys, new TreeSet<>()));
         }
+        return all;
     }
 }
