@@ -8,6 +8,11 @@ cluster:
   connectorNode: ""
   # By which edges reach it on UDP 500 and 4500 and TCP 7949: addresses, or host names.
   connectorPublicAddresses: []
+  # Another UDP port of those addresses, which leads to its 4500; and a TCP port, as 443, for edges whose UDP does not pass.
+  connectorPublicPort: 500
+  connectorTCPPort: 0
+  # Connectors that carry beside it, as [{ node: cloud2, publicAddresses: [203.0.113.10] }]: see docs/paths.md.
+  moreConnectors: []
   # Where pods are, and Services.
   clusterCIDR: []
   serviceClusterIPRange: []

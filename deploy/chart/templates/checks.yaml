@@ -18,16 +18,13 @@
 {{- if ne ($cluster.role | default "host") "host" }}
 {{- $wrong = append $wrong "cluster.role is member, and there are no tunnels between clusters yet: leave it out, for a fabric of this cluster alone" }}
 {{- end }}
-{{- if ne (int ($cluster.connectorPublicPort | default 500)) 500 }}
-{{- $wrong = append $wrong "cluster.connectorPublicPort can be 500 alone: have the NAT bring UDP 500 and 4500 to the connector" }}
-{{- end }}
 {{- range $name, $label := dict "edgeLabels" "node-role.kubernetes.io/edge" "connectorLabels" "node-role.kubernetes.io/connector" }}
 {{- range get $cluster $name | default list }}{{ if ne (trimSuffix "=" .) $label }}
 {{- $wrong = append $wrong (printf "cluster.%s has %s, and Selvedge goes by %s alone: give those nodes that label, and leave this out" $name . $label) }}
 {{- end }}{{ end }}
 {{- end }}
 {{- if gt (int (.Values.connector.replicas | default 1)) 1 }}
-{{- $wrong = append $wrong "connector.replicas can be 1 alone, for a second connector would not take over yet: leave it out" }}
+{{- $wrong = append $wrong "connector.replicas can be 1 alone, for each connector has a Node and addresses of its own: name the others in cluster.moreConnectors" }}
 {{- end }}
 {{- range $name := list "clusterCIDR" "serviceClusterIPRange" "edgePodCIDR" "edgePodCIDR6" "fabricCIDR" }}
 {{- range toStrings (get $cluster $name) | compact }}{{ if not (regexMatch "^[0-9a-fA-F.:]+/[0-9]+$" .) }}

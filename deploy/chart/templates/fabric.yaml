@@ -15,6 +15,14 @@ spec:
   connectors:
   - node: {{ quote $cluster.connectorNode }}
     publicAddresses: {{ toJson $cluster.connectorPublicAddresses }}
+  {{- range $cluster.moreConnectors }}
+  - {{ toJson . }}
+  {{- end }}
+  {{- range $field, $port := dict "connectorPort" $cluster.connectorPublicPort "connectorTCPPort" $cluster.connectorTCPPort }}
+  {{- with int $port }}
+  {{ $field }}: {{ . }}
+  {{- end }}
+  {{- end }}
   {{- range $field, $value := dict "cloudCNI" $cluster.cniType "podPools" $pools "fabricCIDR" $cluster.fabricCIDR "nodeCIDRs" $cluster.nodeCIDRs }}
   {{- with $value }}
   {{ $field }}: {{ toJson . }}

@@ -130,7 +130,6 @@ class ChartIT {
                     cluster.cniType=cilium             | 'flannel', 'calico'
                     cluster.cniType=calico             | cluster.edgePodCIDR is missing
                     cluster.role=member                | no tunnels between clusters yet
-                    cluster.connectorPublicPort=45000  | can be 500 alone
                     cluster.edgeLabels={is-edge=true}  | give those nodes that label
                     connector.replicas=2               | can be 1 alone
                     cluster.fabricCIDR=100.71/16a      | which is no prefix
