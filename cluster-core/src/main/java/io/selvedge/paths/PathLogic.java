@@ -9,6 +9,7 @@ import io.selvedge.paths.PeerPath.Way;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.IpResource.PathRoute;
 import io.selvedge.plan.IpResource.ProbeRoute;
+import io.selvedge.plan.OverTcp;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.PeerPlan.Daemon;
 import io.selvedge.plan.Plan;
@@ -394,9 +395,7 @@ public final class PathLogic {
                         peer.daemon() == Daemon.RELAY
                                 && standing.stream()
                                         .anyMatch(each ->
-                                                each.remoteAddress()
-                                                        .toInetAddress()
-                                                        .isLoopbackAddress()));
+                                                each.remoteAddress().equals(OverTcp.door(peer))));
         return new PeerPath(
                 peer.name(),
                 state,

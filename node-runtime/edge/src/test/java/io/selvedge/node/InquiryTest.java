@@ -10,6 +10,8 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.node.status.StatusBoard;
 import io.selvedge.node.testing.JsonSchemas;
 import io.selvedge.node.testing.SmallFabric;
+import io.selvedge.paths.Health;
+import io.selvedge.paths.PeerHealth;
 import io.selvedge.plan.Plan;
 import java.io.IOException;
 import java.util.HashMap;
@@ -18,6 +20,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -281,7 +284,15 @@ class InquiryTest {
     /** As its guardian and its machine do. */
     private void hold(int node) {
         var plan = decide(node);
-        Objects.requireNonNull(boards.get(node)).leave(new StatusBoard.Machine(plan, true));
+        var board = Objects.requireNonNull(boards.get(node));
+        board.leave(new StatusBoard.Machine(plan, true));
+        var tunnels = new TreeMap<String, PeerHealth>();
+        plan.peers()
+                .values()
+                .forEach(peer ->
+                        tunnels.put(
+                                peer.name(), new PeerHealth(peer.name(), Health.CARRIES, 1, null)));
+        board.leave(new StatusBoard.Tunnels(tunnels));
     }
 
     private Plan decide(int node) {

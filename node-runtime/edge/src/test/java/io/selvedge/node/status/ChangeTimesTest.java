@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.paths.Health;
 import io.selvedge.paths.PeerHealth;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
@@ -85,6 +86,12 @@ class ChangeTimesTest {
         var fabric = new SmallFabric("127.0.87.0/24", 2);
         var board = new StatusBoard();
         board.leave(new StatusBoard.Machine(fabric.plan(1), true));
+        board.leave(
+                new StatusBoard.Tunnels(
+                        new TreeMap<>(
+                                Map.of(
+                                        "former",
+                                        new PeerHealth("former", Health.CARRIES, 1, null)))));
         board.changes().planned(System.nanoTime());
         board.changes().begun();
         board.changes().held(System.nanoTime());
