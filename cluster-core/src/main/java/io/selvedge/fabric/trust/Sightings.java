@@ -95,16 +95,10 @@ final class Sightings {
 
     private static @Nullable Believed<Endpoint> endpointOf(
             Subject node, List<Statement> said, Grants grants, Overlay overlay) {
-        return said.stream()
-                .filter(statement -> node.equals(author(statement, node, grants)))
-                .filter(statement -> statement.payload() instanceof Endpoint)
-                .max(Comparator.comparing(statement -> statement.header().version()))
-                .map(statement ->
-                        Believed.of(
-                                overlay.takenOutOf((Endpoint) statement.payload()),
-                                node,
-                                statement.header().version()))
-                .orElse(null);
+        var word = ownWord(Endpoint.class, node, said, grants);
+        return word == null
+                ? null
+                : new Believed<>(overlay.takenOutOf(word.payload()), word.record());
     }
 
     private static @Nullable Believed<Mapping> mappingOf(
