@@ -19,6 +19,7 @@ import io.selvedge.sim.scenario.Scenario;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.MalformedRecord;
 import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
@@ -46,6 +47,15 @@ public final class World {
     /** The UDP port of what is announced on a LAN. */
     private static final int LAN_PORT = 7947;
 
+    /**
+     * How often a packet is relayed, with its doubles: connectors whose records differ pass it to
+     * and fro.
+     */
+    private static final int TTL = 8;
+
+    private static final int RELAYED_MAX = 10_000;
+
+    private final IdentityHashMap<OverlayPacket, Integer> relayed = new IdentityHashMap<>();
     private final Scenario scenario;
     private final Code code;
     private final Timeline timeline = new Timeline();
@@ -241,7 +251,12 @@ public final class World {
         }
         var tables = node.machine().tables();
         if (!tables.isLocal(packet.destination())) {
-            forward(node.number(), packet);
+            if (relayed.size() > RELAYED_MAX) {
+                relayed.clear();
+            }
+            if (relayed.merge(packet, 1, Integer::sum) <= TTL) {
+                forward(node.number(), packet);
+            }
         } else if (tables.lets(packet) && packet.content() instanceof Bytes datagram) {
             int sender = senderOf(packet);
             trace.message(sender, node.number(), () -> said(datagram));
