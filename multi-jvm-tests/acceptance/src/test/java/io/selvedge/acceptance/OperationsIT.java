@@ -44,6 +44,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.w3c.dom.Element;
 
 /**
  * O2, O3, O5: what an operator has beside a fabric of plain hosts, and how it leaves them. Needs
@@ -84,17 +85,15 @@ class OperationsIT {
                                 "cluster-info.schema.json",
                                 on("cloud1", "cluster-info", "-o", "json")))
                 .isEmpty();
-        var picture =
-                DocumentBuilderFactory.newInstance()
-                        .newDocumentBuilder()
-                        .parse(
-                                new ByteArrayInputStream(
-                                        on("cloud1", "topology", "--svg")
-                                                .getBytes(StandardCharsets.UTF_8)));
-        assertThat(picture.getElementsByTagName("circle").getLength()).isEqualTo(5);
-        assertThat(picture.getDocumentElement().getTextContent())
-                .contains("edge3, edge4: ")
-                .doesNotContain("edge1, edge3");
+        // The audit reads the journal after the fact, and what edges report later still.
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> {
+                    var picture = picture();
+                    assertThat(picture.getElementsByTagName("circle").getLength()).isEqualTo(5);
+                    assertThat(picture.getTextContent())
+                            .contains("edge3, edge4: ")
+                            .doesNotContain("edge1, edge3");
+                });
 
         var config = "--config=" + files("edge1").resolve("node.conf");
         assertThat(selvedge("edge1", "swanctl", config, "--direct", "--", "--list-sas").out())
@@ -349,5 +348,13 @@ exec "$@"
 
     private static Path files(String node) {
         return fabric.lab().files().resolve("nodes").resolve(node);
+    }
+
+    private Element picture() throws Exception {
+        var svg = on("cloud1", "topology", "--svg").getBytes(StandardCharsets.UTF_8);
+        return DocumentBuilderFactory.newInstance()
+                .newDocumentBuilder()
+                .parse(new ByteArrayInputStream(svg))
+                .getDocumentElement();
     }
 }
