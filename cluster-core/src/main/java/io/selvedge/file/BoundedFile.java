@@ -20,7 +20,8 @@ public final class BoundedFile {
     public static byte[] read(Path file, int longest) throws IOException {
         try (var in = Files.newInputStream(file)) {
             var bytes = in.readNBytes(longest);
-            if (in.read() >= 0) {
+            if (bytes.length == longest && in.read() >= 0) { // A shorter one may grow meanwhile.
+
                 throw new IOException(
                         "%s is longer than %d bytes: it is not what it should be; put the right file there"
                                 .formatted(file, longest));
