@@ -5,6 +5,8 @@ package io.selvedge.lab;
 import io.selvedge.lab.cni.CniChain;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 
 /** The configuration file that a node of the lab is started with. */
 final class NodeConfig {
@@ -33,6 +35,7 @@ final class NodeConfig {
             Files.createDirectories(paths.cniResults(node));
             Lab.delete(paths.plugins(node));
             Files.createDirectories(paths.plugins(node));
+            requireExec(paths.plugins(node));
             try (var plugins = Files.list(CniChain.DEBIAN)) {
                 for (var plugin : plugins.toList()) {
                     Files.createSymbolicLink(
@@ -42,6 +45,22 @@ final class NodeConfig {
             Files.writeString(paths.config(node), text(paths, node, intent));
         } catch (IOException full) {
             throw new LabException("cannot write " + paths.config(node) + ": " + full, full);
+        }
+    }
+
+    /** A node installs a plugin of its own there. */
+    private static void requireExec(Path folder) throws IOException {
+        var trial =
+                Files.createFile(
+                        folder.resolve("trial"),
+                        PosixFilePermissions.asFileAttribute(
+                                PosixFilePermissions.fromString("rwx------")));
+        boolean runs = Files.isExecutable(trial);
+        Files.delete(trial);
+        if (!runs) {
+            throw new LabException(
+                    "no program runs from %s, which is mounted noexec: 'mount -o remount,exec /run'"
+                            .formatted(folder));
         }
     }
 
