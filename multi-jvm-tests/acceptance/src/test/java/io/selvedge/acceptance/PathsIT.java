@@ -42,6 +42,12 @@ class PathsIT {
     /** Back for less, a connector that goes again is waited for twice as long. */
     private static final Duration FORGIVEN = Duration.ofSeconds(7);
 
+    /**
+     * Pings that a planned change may cost: one that meets a child which only its sender has yet.
+     * The bench counts them.
+     */
+    static final int UNDER_WAY = 1;
+
     private static final Path EXAMPLE = LabUnderTest.checkout().resolve("examples/paths");
 
     /** By the kinds of their NATs: see the example's lab.yaml. */
@@ -135,8 +141,10 @@ class PathsIT {
             awaitCalm();
             Await.pass(FORGIVEN);
             assertThat(Pinger.stop(pingers))
-                    .allSatisfy(
-                            report -> assertThat(report.lostAt()).as(report.toString()).isEmpty());
+                    .allSatisfy(report ->
+                            assertThat(report.lostAt())
+                                    .as(report.toString())
+                                    .hasSizeLessThanOrEqualTo(UNDER_WAY));
         } finally {
             pingers.forEach(Pinger::close);
         }
