@@ -29,6 +29,9 @@ final class JdbcRecorder implements Recorder {
 
     private final Connection connection;
 
+    /** What was asked since the last write. */
+    private final Map<EntityId, Last> asked = new HashMap<>();
+
     /**
      * How far an entity's events are recorded.
      *
@@ -49,6 +52,7 @@ final class JdbcRecorder implements Recorder {
     @Override
     public void record(List<Happening> happenings) throws SQLException {
         var fresh = fresh(happenings);
+        asked.clear();
         try (var insert = connection.prepareStatement(HISTORY)) {
             for (var each : fresh) {
                 bind(insert, each.entry());
@@ -66,9 +70,19 @@ final class JdbcRecorder implements Recorder {
     }
 
     Last last(EntityId entity) throws SQLException {
-        var last = first(entity, "sequence_number DESC");
-        var latest = first(entity, "happened DESC, tick DESC, sequence_number DESC");
-        return new Last(last.sequence(), latest.happened());
+        var known = asked.get(entity);
+        if (known == null) {
+            var last = first(entity, "sequence_number DESC");
+            known =
+                    last.equals(Last.NONE)
+                            ? last
+                            : new Last(
+                                    last.sequence(),
+                                    first(entity, "happened DESC, tick DESC, sequence_number DESC")
+                                            .happened());
+            asked.put(entity, known);
+        }
+        return known;
     }
 
     /** Both orders have an index. */

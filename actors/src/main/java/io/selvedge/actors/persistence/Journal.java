@@ -84,6 +84,10 @@ public final class Journal implements AutoCloseable {
                                 connector.user(),
                                 slick + "db.password",
                                 connector.password(),
+                                // H2 writes one commit after the other; what waits meanwhile goes
+                                // into the next.
+                                "jdbc-journal.parallelism",
+                                connector.settings() instanceof JournalSettings.H2 ? 1 : 8,
                                 "akka.projection.jdbc.dialect",
                                 dialect.projectionDialect),
                         "journal " + connector)

@@ -19,6 +19,7 @@ import io.selvedge.fabric.node.SenderRates;
 import io.selvedge.fabric.record.RecordVerifier;
 import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.fabric.trust.Sighting;
+import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
@@ -101,10 +102,14 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
     /** The machine holds the node's fabric address: datagrams can be sent. */
     public record Bindable(IpAddress address) implements Command {}
 
+    private record Gathered() implements Command {}
+
     private record GossipTick() implements Command {}
 
     private record LookAtUnderlay() implements Command {}
 
+    private final TimerScheduler<Command> timers;
+    private final ViewPace pace = new ViewPace();
     private final NodeSettings settings;
     private final Subject self;
     private final RecordFile file;
@@ -138,6 +143,7 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
             BiConsumer<String, String> refused)
             throws IOException {
         super(context);
+        this.timers = timers;
         this.settings = settings;
         this.board = board;
         this.looks = new NetworkLooks(changes);
@@ -172,6 +178,13 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
                         GossipSettings.DEFAULT);
         timers.startTimerWithFixedDelay(new GossipTick(), GossipSettings.DEFAULT.tick());
         timers.startTimerWithFixedDelay(new LookAtUnderlay(), Duration.ZERO, UNDERLAY_POLL);
+        try {
+            core.accept(
+                    new NodeInput.Surrounded(
+                            underlay.prefixes())); // The first plan is the right one.
+        } catch (IOException inFlux) {
+            LOG.atDebug().setCause(inFlux).log("the host's network is read later");
+        }
         perform(node.start(identity.records(), clock.instant(), random));
     }
 
@@ -227,6 +240,7 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
                 .onMessage(Incoming.class, this::onDatagram)
                 .onMessage(Overheard.class, this::onAnnouncement)
                 .onMessage(GossipTick.class, _ -> onTick())
+                .onMessage(Gathered.class, _ -> tell(node.view()))
                 .onMessage(
                         Publish.class,
                         publish -> turn(new FabricInput.Published(publish.records())))
@@ -328,16 +342,13 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
                 case FabricEffect.Reserve(var upTo) -> versions.reserve(upTo);
                 case FabricEffect.Store(var records) -> {
                     file.append(records);
+                    pace.stored(records.size(), millis());
                     board.faults().clear("records");
                 }
                 case FabricEffect.Forget(var records) -> file.drop(records);
                 case FabricEffect.Send(var to, var datagram) -> send(to, datagram);
                 case FabricEffect.Announce(var announcement) -> lan.announce(announcement);
-                case FabricEffect.Believe(var view) -> {
-                    core.accept(new NodeInput.Believed(view));
-                    lan.believe(view);
-                    leaveStatus();
-                }
+                case FabricEffect.Believe(var view) -> believe(view);
                 case FabricEffect.Serve(var services) ->
                         core.accept(new NodeInput.Served(services));
                 case FabricEffect.Refused(var from, var cause, var detail) -> {
@@ -351,6 +362,28 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
                                 seen);
             }
         }
+    }
+
+    private void believe(View view) {
+        var pause = pace.pause(view.grants().size(), millis());
+        if (pause.isZero()) {
+            tell(view);
+        } else if (!timers.isTimerActive(Gathered.class)) {
+            timers.startSingleTimer(Gathered.class, new Gathered(), pause);
+        }
+    }
+
+    private Behavior<Command> tell(View view) {
+        timers.cancel(Gathered.class);
+        pace.told(millis());
+        core.accept(new NodeInput.Believed(view));
+        lan.believe(view);
+        leaveStatus();
+        return this;
+    }
+
+    private static long millis() {
+        return System.nanoTime() / 1_000_000;
     }
 
     private void send(IpAddress to, Bytes datagram) {
