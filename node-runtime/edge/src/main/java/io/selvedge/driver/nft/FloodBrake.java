@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -17,10 +18,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Slows the tunnel of a node that goes on sending beyond its {@link SenderLimit}: what the filter
- * drops of it has been decrypted by then. Its pods are slowed with it, until it was calm for a
- * minute. Packets are told by their SPI (RFC 4303), which no neighbour behind its NAT shares.
- * Blocks; owned by one thread.
+ * Slows the tunnel of a node that sends beyond its {@link SenderLimit}: what the filter drops of it
+ * has been decrypted by then. Its pods are slowed with it, until it was calm for a minute. Packets
+ * are told by their SPI (RFC 4303), which no neighbour behind its NAT shares. Blocks; owned by one
+ * thread.
  */
 public final class FloodBrake {
     public static final String TABLE = "inet selvedge-brake";
@@ -34,7 +35,11 @@ public final class FloodBrake {
     /** While it drops more of those, the flood goes on: the filter sees too few to tell. */
     private static final int STILL_FLOODING_PER_SECOND = 50;
 
-    static final long LOOK_MILLIS = 2_000;
+    static final long LOOK_MILLIS = 900;
+
+    /** Between two looks while one is slowed. */
+    private static final long LOOK_AGAIN_MILLIS = 2_000;
+
     static final long CALM_MILLIS = 60_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(FloodBrake.class);
@@ -44,9 +49,10 @@ public final class FloodBrake {
     private final Commands commands;
     private final Map<IpAddress, Long> floodedAt = new TreeMap<>();
     private Map<IpAddress, Long> received = Map.of();
-    private Map<IpAddress, Long> dropped = Map.of();
+    private final Map<IpAddress, Long> dropped = new HashMap<>();
     private Map<IpAddress, Long> braked = Map.of();
     private long due = Long.MIN_VALUE;
+    private boolean begun;
 
     /** Null at first: a former process may have left some. */
     private @Nullable String rules;
@@ -65,7 +71,7 @@ public final class FloodBrake {
         if (millis < due) {
             return;
         }
-        due = millis + LOOK_MILLIS;
+        due = millis + (floodedAt.isEmpty() ? LOOK_MILLIS : LOOK_AGAIN_MILLIS);
         try {
             var standing = tunnels.get();
             for (var flooder : flooders(busy(standing))) {
@@ -92,24 +98,40 @@ public final class FloodBrake {
         return grown(before, received, SenderLimit.PER_SECOND * LOOK_MILLIS / 1_000);
     }
 
+    /**
+     * Of whom the filter has dropped more since it was last asked: of an honest node it drops
+     * nothing.
+     */
     private List<IpAddress> flooders(List<IpAddress> busy) throws IOException {
-        var before = dropped;
-        dropped = Map.of();
-        if (!busy.isEmpty()) {
-            dropped =
-                    counted(
-                            "set inet selvedge "
-                                    + SenderLimit.EXCEEDED
-                                    + (busy.getFirst().isV6() ? 6 : 4));
-            dropped.keySet().retainAll(busy);
+        if (!begun) { // The sets remember for an hour, and so what a former process has seen to.
+            dropped.putAll(exceeded(false));
+            dropped.putAll(exceeded(true));
+            begun = true;
         }
-        return grown(before, dropped, 0);
+        if (busy.isEmpty()) {
+            return List.of();
+        }
+        var now = exceeded(busy.getFirst().isV6());
+
+        var flooders =
+                busy.stream()
+                        .filter(each ->
+                                now.containsKey(each)
+                                        && !Objects.equals(now.get(each), dropped.get(each)))
+                        .toList();
+        dropped.clear();
+        dropped.putAll(now);
+        return flooders;
+    }
+
+    private Map<IpAddress, Long> exceeded(boolean v6) throws IOException {
+        return counted("set inet selvedge " + SenderLimit.EXCEEDED + (v6 ? 6 : 4));
     }
 
     private List<IpAddress> stillFlooding() throws IOException {
         var before = braked;
         braked = rules == null || rules.isEmpty() ? Map.of() : counted("table " + TABLE);
-        return grown(before, braked, STILL_FLOODING_PER_SECOND * LOOK_MILLIS / 1_000);
+        return grown(before, braked, STILL_FLOODING_PER_SECOND * LOOK_AGAIN_MILLIS / 1_000);
     }
 
     /** Packets by their sender; none of what another has taken away. */

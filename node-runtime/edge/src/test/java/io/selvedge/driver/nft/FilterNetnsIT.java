@@ -226,7 +226,7 @@ class FilterNetnsIT {
     @Test
     void theTunnelOfWhoGoesOnFloodingIsSlowedUntilItIsCalm() {
         var brake = new FloodBrake(node.commands());
-        for (int look = 0; look < 3; look++) {
+        for (int look = 0; look < 2; look++) {
             assertThat(node.exec("nft list tables")).doesNotContain(FloodBrake.TABLE);
             send("100.71.0.12", "100.71.0.11", 7946, 3_000);
             brake.look(busyTunnels(look), look * FloodBrake.LOOK_MILLIS);
