@@ -6,6 +6,7 @@ import io.selvedge.model.Cidr;
 import java.util.Collections;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /** What Selvedge keeps in its own nftables table. */
 public sealed interface FilterResource extends Resource {
@@ -21,6 +22,8 @@ public sealed interface FilterResource extends Resource {
      * @param apiPort TCP port of the authority's API, between fabric addresses; 0 where none is
      *     open
      * @param oneWay whether answers to what it relays may go by another connector
+     * @param within holds all that is protected, so that other packets are soon let pass; empty
+     *     where that is not known
      */
     record Skeleton(
             SortedSet<String> tunnelDevices,
@@ -29,9 +32,11 @@ public sealed interface FilterResource extends Resource {
             int gatewayPort,
             int clusterPort,
             int apiPort,
-            boolean oneWay)
+            boolean oneWay,
+            SortedSet<Cidr> within)
             implements FilterResource {
         public Skeleton {
+            within = Collections.unmodifiableSortedSet(new TreeSet<>(within));
             tunnelDevices = Collections.unmodifiableSortedSet(new TreeSet<>(tunnelDevices));
             localDevices = Collections.unmodifiableSortedSet(new TreeSet<>(localDevices));
         }
@@ -46,7 +51,8 @@ public sealed interface FilterResource extends Resource {
                                     gatewayPort,
                                     clusterPort,
                                     apiPort)
-                    + (oneWay ? " one-way" : "");
+                    + (oneWay ? " one-way" : "")
+                    + within.stream().map(prefix -> " " + prefix).collect(Collectors.joining());
         }
     }
 

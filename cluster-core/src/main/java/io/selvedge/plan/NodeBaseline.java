@@ -3,6 +3,7 @@
 package io.selvedge.plan;
 
 import io.selvedge.fabric.trust.View.Believed;
+import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.FabricSettings;
@@ -10,6 +11,7 @@ import io.selvedge.model.Payload.NodeGrant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +40,13 @@ record NodeBaseline(
         var defaults = beside && cloud.cni() == Cni.CALICO ? machine.besideCalico() : machine;
         boolean oneWay =
                 own != null && own.payload().isConnector() && settings.payload().hasStandby();
-        closed(settings, defaults, oneWay, ip, filter);
+        closed(
+                settings,
+                defaults,
+                oneWay,
+                beside ? new TreeSet<>() : prefixes(settings.payload()),
+                ip,
+                filter);
         if (beside) {
             besideAnotherCni(settings, own, defaults, ip);
         } else {
@@ -74,11 +82,19 @@ record NodeBaseline(
         return new NodeBaseline(Plan.byKey(ip), Plan.byKey(filter), Plan.byKey(cni));
     }
 
+    private static SortedSet<Cidr> prefixes(FabricSettings says) {
+        var all = new TreeSet<>(says.clusterCidrs());
+        all.addAll(says.serviceCidrs());
+        all.add(says.fabricCidr());
+        return all;
+    }
+
     /** What fails closed comes first, and rests on the settings alone. */
     private static void closed(
             Believed<FabricSettings> settings,
             NodeDefaults defaults,
             boolean oneWay,
+            SortedSet<Cidr> within,
             List<Planned<IpResource>> ip,
             List<Planned<FilterResource>> filter) {
         var closed = failClosed(settings);
@@ -102,7 +118,8 @@ record NodeBaseline(
                                 defaults.gatewayPort(),
                                 defaults.clusterPort(),
                                 defaults.apiPort(),
-                                oneWay),
+                                oneWay,
+                                within),
                         closed));
 
         if (defaults.serves(says.fabricCidr())) {

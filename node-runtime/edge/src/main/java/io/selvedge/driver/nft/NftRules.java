@@ -4,6 +4,8 @@ package io.selvedge.driver.nft;
 
 import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.NodeDefaults;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
@@ -29,6 +31,17 @@ final class NftRules {
     private static final Pattern DEVICE = Pattern.compile("[A-Za-z0-9_.-]{1,15}");
     private static final List<FilterSet> PROTECTED =
             List.of(FilterSet.CLUSTER, FilterSet.FABRIC, FilterSet.SERVICES);
+
+    /** A kernel without XFRM knows no {@code rt ipsec}. */
+    private static final boolean XFRM =
+            Files.exists(Path.of("/proc/sys/net/core/xfrm_acq_expires"));
+
+    /**
+     * The mark of what was given to a tunnel's device. From an XFRM interface it passes postrouting
+     * again before it is encrypted, with the uplink for its device, as does what somebody else's
+     * VPN takes.
+     */
+    private static final String TUNNELLED = "0x800";
 
     private final StringBuilder text = new StringBuilder();
     private final FilterResource.Skeleton skeleton;
@@ -63,7 +76,7 @@ final class NftRules {
     }
 
     private void hooks() {
-        var forward = new ArrayList<String>();
+        var forward = new ArrayList<>(List.of(family("IP saddr . IP daddr @pairsN accept")));
         families("oifname != " + inside + " IP saddr @ownN IP daddr @lanN accept", forward);
         families(
                 "iifname != "
@@ -75,18 +88,30 @@ final class NftRules {
                 "forward",
                 "type filter hook forward priority filter; policy accept;",
                 forward.toArray(String[]::new));
+        var input = new ArrayList<String>();
+        input.add(
+                "udp dport 4500 %s iifname != \"lo\" udp dport set %d"
+                        .formatted(stun("0x0101"), NodeDefaults.STAND_IN_PORT));
+        var untunnelled =
+                skeleton.tunnelDevices().stream()
+                        .map(each -> "iifname != \"%s\" ".formatted(device(each)))
+                        .collect(Collectors.joining());
+        input.addAll(outside(untunnelled, "daddr", "saddr"));
+        input.addAll(
+                List.of(
+                        "iifname \"lo\" accept",
+                        "iifname != " + inside + " jump near",
+                        "udp dport { %d, %d } jump floods"
+                                .formatted(skeleton.controlPort(), skeleton.gatewayPort()),
+                        "ct status dnat jump host",
+                        "jump judge"));
         chain(
                 "input",
                 "type filter hook input priority filter; policy accept;",
-                "iifname \"lo\" accept",
-                "udp dport 4500 %s udp dport set %d"
-                        .formatted(stun("0x0101"), NodeDefaults.STAND_IN_PORT),
-                "iifname != " + inside + " jump near",
-                "udp dport { %d, %d } jump floods"
-                        .formatted(skeleton.controlPort(), skeleton.gatewayPort()),
-                "ct status dnat jump host",
-                "jump judge");
-        var output = new ArrayList<>(List.of("oifname \"lo\" accept"));
+                input.toArray(String[]::new));
+
+        var output = outside("", "daddr", "saddr");
+        output.add("oifname \"lo\" accept");
         if (!skeleton.localDevices().isEmpty()) {
             // A bridge reports its multicast groups from whatever address it has.
             output.add("oifname " + local + " ip daddr 224.0.0.0/24 accept");
@@ -101,6 +126,31 @@ final class NftRules {
                 "output",
                 "type filter hook output priority filter; policy accept;",
                 output.toArray(String[]::new));
+    }
+
+    /**
+     * Rules that let pass at once what nothing after them would drop, for these of its addresses
+     * are not protected: ESP, above all. Prefixes in a rule cost a fraction of those in a set.
+     */
+    private List<String> outside(String condition, String... sides) {
+        var lines = new ArrayList<String>();
+        for (var family : skeleton.within().isEmpty() ? List.<String>of() : List.of("ip", "ip6")) {
+            var prefixes =
+                    skeleton.within().stream()
+                            .filter(each -> each.isV6() == family.equals("ip6"))
+                            .toList();
+            var line =
+                    new StringBuilder(
+                            prefixes.isEmpty()
+                                    ? "meta nfproto ipv%d ".formatted(family.equals("ip") ? 4 : 6)
+                                    : "");
+            for (var side : sides) {
+                prefixes.forEach(
+                        prefix -> line.append("%s %s != %s ".formatted(family, side, prefix)));
+            }
+            lines.add(line + condition + "accept");
+        }
+        return lines;
     }
 
     /** What came for the gateway and was given to the host's own address is judged as it came. */
@@ -229,8 +279,11 @@ final class NftRules {
     /** Before any translation: who may claim a protected address, by where the packet came from. */
     private void spoof() {
         var lines = new ArrayList<String>();
+        skeleton.tunnelDevices()
+                .forEach(each ->
+                        lines.add("iifname \"%s\" goto spoof_tunnel".formatted(device(each))));
+        lines.addAll(outside("", "daddr", "saddr"));
         lines.add("iifname \"lo\" accept");
-        lines.add("iifname " + names(skeleton.tunnelDevices()) + " goto spoof_tunnel");
         if (!skeleton.localDevices().isEmpty()) {
             lines.add("iifname " + local + " goto spoof_local");
         }
@@ -265,13 +318,19 @@ final class NftRules {
 
     /** After all translation: the last look at where a packet to a protected address leaves. */
     private void backstop() {
-        var lines = new ArrayList<String>();
+        var lines = outside("", "daddr");
         families("IP daddr @servicesN counter name \"service_dropped\" drop", lines);
-        families("oifname != " + inside + " IP daddr @lanN accept", lines);
-        var own = "oifname != " + inside + " fib saddr type local ";
-        families(own + "IP daddr @underlayN accept", lines);
+        if (XFRM) {
+            lines.add(
+                    "oifname %s meta mark set meta mark | %s accept"
+                            .formatted(names(skeleton.tunnelDevices()), TUNNELLED));
+            lines.add("meta mark & %s != 0 rt ipsec exists accept".formatted(TUNNELLED));
+        }
+        lines.add("oifname " + inside + " accept");
+        families("IP daddr @lanN accept", lines);
+        families("IP daddr @underlayN fib saddr type local accept", lines);
         for (var set : List.of(FilterSet.CLUSTER, FilterSet.FABRIC)) {
-            var leaves = "oifname != " + inside + " IP daddr @" + set.in("N");
+            var leaves = "IP daddr @" + set.in("N");
             families(leaves + " counter name \"clear_dropped\" drop", lines);
         }
         chain(
@@ -298,9 +357,9 @@ final class NftRules {
         chain(
                 "clamp",
                 "type filter hook forward priority mangle; policy accept;",
-                "oifname "
+                "tcp flags syn oifname "
                         + names(skeleton.tunnelDevices())
-                        + " tcp flags syn tcp option maxseg size set rt mtu");
+                        + " tcp option maxseg size set rt mtu");
     }
 
     /**

@@ -4,6 +4,7 @@ package io.selvedge.driver.nft;
 
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.file.BoundedFile;
+import io.selvedge.model.Cidr;
 import io.selvedge.plan.FilterResource;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -34,7 +35,8 @@ public final class NftSeal {
                                     2,
                                     3,
                                     4,
-                                    true),
+                                    true,
+                                    new TreeSet<>(List.of(Cidr.parse("10.0.0.0/8")))),
                             List.of()));
 
     /** More than its three lines have. */

@@ -40,7 +40,7 @@ public final class Unanswered {
             	quota first { over 1 bytes }
             	chain forward {
             		type filter hook forward priority mangle; policy accept;
-            		oifname { "%2$s", "%3$s" } tcp flags & (syn | ack) == syn ct state new ct status confirmed quota name "first"
+            		tcp flags & (syn | ack) == syn oifname { "%2$s", "%3$s" } ct state new ct status confirmed quota name "first"
             	}
             }
             """

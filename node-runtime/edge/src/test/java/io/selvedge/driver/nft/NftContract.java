@@ -7,6 +7,8 @@ import io.selvedge.model.Cidr;
 import io.selvedge.plan.FilterResource;
 import java.util.List;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The filter of an edge, in both families, with pairs that overlap in every way. */
 abstract class NftContract extends DriverContract<FilterResource> {
@@ -15,7 +17,16 @@ abstract class NftContract extends DriverContract<FilterResource> {
     static FilterResource.Skeleton skeleton(String tunnel) {
         var local = new TreeSet<>(List.of("cni0", "selvedge0"));
         return new FilterResource.Skeleton(
-                new TreeSet<>(List.of(tunnel)), local, 7946, 7948, 2551, 2552, true);
+                new TreeSet<>(List.of(tunnel)),
+                local,
+                7946,
+                7948,
+                2551,
+                2552,
+                true,
+                Stream.of("10.0.0.0/8", "100.71.0.0/16", "fd00::/8")
+                        .map(Cidr::parse)
+                        .collect(Collectors.toCollection(TreeSet::new)));
     }
 
     static FilterResource.Pair pair(String source, String destination) {

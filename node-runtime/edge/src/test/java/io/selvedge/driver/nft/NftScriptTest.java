@@ -78,7 +78,14 @@ class NftScriptTest {
     void aDeviceNameCannotSmuggleRules() {
         var planned =
                 new FilterResource.Skeleton(
-                        new TreeSet<>(List.of("x\" accept")), new TreeSet<>(), 1, 2, 3, 4, false);
+                        new TreeSet<>(List.of("x\" accept")),
+                        new TreeSet<>(),
+                        1,
+                        2,
+                        3,
+                        4,
+                        false,
+                        new TreeSet<>());
         assertThatThrownBy(() -> NftScript.replaceTable(planned, List.of()))
                 .hasMessageContaining("is not a device name");
     }

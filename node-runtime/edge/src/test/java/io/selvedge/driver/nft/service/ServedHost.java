@@ -104,7 +104,8 @@ final class ServedHost implements AutoCloseable {
                         7948,
                         2551,
                         0,
-                        false));
+                        false,
+                        new TreeSet<>()));
         all.add(new FilterResource.Services(Cidr.parse("10.100.0.0/24")));
         for (var family :
                 List.of(
