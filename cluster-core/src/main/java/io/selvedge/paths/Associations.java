@@ -60,9 +60,16 @@ final class Associations {
                 && haveSameKeys(association.connection(), connection.name())
                 && isAccepted(association, connection)
                 && hasTransit(association, connection)
-                && (!connection.initiator()
-                        || (connection.remoteAddresses().contains(association.remoteAddress())
-                                && connection.remotePorts().contains(association.remotePort())));
+                && (!connection.initiator() || goesAsPlanned(association, connection));
+    }
+
+    private static boolean goesAsPlanned(Association association, Connection connection) {
+        var to = association.remoteAddress();
+        return connection.remoteAddresses().contains(to)
+                && connection.remoteAddresses().getFirst().isV6() == to.isV6()
+                && connection.remotePorts().contains(association.remotePort())
+                && (connection.localAddress() == null
+                        || connection.localAddress().equals(association.localAddress()));
     }
 
     /** Whether it has the second child that a connection wants, or none where that wants none. */

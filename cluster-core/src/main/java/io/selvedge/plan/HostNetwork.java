@@ -14,6 +14,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -86,6 +87,12 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
             }
         }
         return null;
+    }
+
+    /** Whether another route leads there than the default. */
+    boolean isNear(IpAddress address) {
+        return Stream.concat(prefixes.stream(), routers.keySet().stream())
+                .anyMatch(prefix -> prefix.contains(address));
     }
 
     /** By prefix of the host, the one of the fabric that it shares addresses with. */

@@ -146,6 +146,30 @@ public sealed interface IpResource extends Resource {
         }
     }
 
+    /** A way by one of several uplinks. */
+    record UplinkRoute(Cidr to, int table, Uplink by) implements IpResource {
+        @Override
+        public String key() {
+            return "uplink " + to + " table " + table + " " + by.words();
+        }
+    }
+
+    /** What comes from the address of an uplink is routed by that one's table. */
+    record SourceRule(IpAddress from, int table, int priority) implements IpResource {
+        @Override
+        public String key() {
+            return "source " + from + " lookup " + table + " priority " + priority;
+        }
+    }
+
+    /** All routes of the main table but its default ones. */
+    record SpecificRule(boolean v6, int priority) implements IpResource {
+        @Override
+        public String key() {
+            return "specific " + (v6 ? "v6" : "v4") + " priority " + priority;
+        }
+    }
+
     /** Fail closed: where no tunnel leads, the prefix is unreachable (last metric, main table). */
     record Unreachable(Cidr to) implements IpResource {
         @Override

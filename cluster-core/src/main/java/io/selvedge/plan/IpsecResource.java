@@ -11,6 +11,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -35,6 +36,7 @@ public sealed interface IpsecResource extends Resource {
      * @param localId the IKE identity (FQDN) of this node: its name
      * @param remoteAddresses where to initiate to, in order; empty: the peer comes to us, from
      *     anywhere
+     * @param localAddress where to initiate from; null: as the host routes
      * @param initiator whether this end initiates, and restarts what ends
      * @param localSelectors each must hold an address of this node (userspace ESP)
      * @param transit the second child, for what the peer or this node relays; null where the first
@@ -52,6 +54,7 @@ public sealed interface IpsecResource extends Resource {
             SortedSet<Cidr> localSelectors,
             SortedSet<Cidr> remoteSelectors,
             @Nullable Selectors transit,
+            @Nullable IpAddress localAddress,
             String name)
             implements IpsecResource {
         public Connection {
@@ -82,6 +85,7 @@ public sealed interface IpsecResource extends Resource {
                     localSelectors,
                     remoteSelectors,
                     null,
+                    null,
                     remoteId
                             + "-"
                             + digest(localKey, remoteKey).substring(0, 8)
@@ -107,7 +111,6 @@ public sealed interface IpsecResource extends Resource {
             if (second == null) {
                 return this;
             }
-            var rest = digest(name, second.local(), second.remote());
             return new Connection(
                     localId,
                     localKey,
@@ -119,7 +122,32 @@ public sealed interface IpsecResource extends Resource {
                     localSelectors,
                     remoteSelectors,
                     second,
-                    name.substring(0, name.length() - rest.length()) + rest);
+                    localAddress,
+                    renamed(second.local(), second.remote()));
+        }
+
+        /** The same by another way. */
+        public Connection between(@Nullable IpAddress from, List<IpAddress> to) {
+            return Objects.equals(from, localAddress) && to.equals(remoteAddresses)
+                    ? this
+                    : new Connection(
+                            localId,
+                            localKey,
+                            remoteId,
+                            remoteKey,
+                            to,
+                            remotePort,
+                            initiator,
+                            localSelectors,
+                            remoteSelectors,
+                            transit,
+                            from,
+                            renamed(String.valueOf(from), to));
+        }
+
+        private String renamed(Object one, Object other) {
+            var rest = digest(name, one, other);
+            return name.substring(0, name.length() - rest.length()) + rest;
         }
 
         /** The same, begun at another place. */

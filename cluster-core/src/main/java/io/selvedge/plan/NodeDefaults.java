@@ -73,6 +73,12 @@ public record NodeDefaults(
     /** The routing table of {@link IpResource.EdgeRoute}s. */
     public static final int EDGE_TABLE = 223;
 
+    /** The routing table of the way to peers by the uplink that is chosen. */
+    public static final int UPLINK_TABLE = 224;
+
+    /** Of routes by uplinks, so that nobody takes them for the host's own. */
+    public static final long UPLINK_METRIC = 4278198273L;
+
     static final int EDGE_PRIORITY = 230;
     static final int PATH_PRIORITY = 210;
 
@@ -93,6 +99,11 @@ public record NodeDefaults(
     /** Where pods have IPv6; elsewhere a host is left as it is. */
     static final IpResource.Sysctl FORWARDING_V6 =
             new IpResource.Sysctl("net.ipv6.conf.all.forwarding", "1");
+
+    /** The routing table of one uplink: by its name, so that it stays while others come and go. */
+    static int uplinkTable(String device) {
+        return 0x5e000000 + (device.hashCode() & 0xffffff);
+    }
 
     /** The names of the kernel settings that every plan speaks of. */
     public static SortedSet<String> sysctls() {

@@ -40,6 +40,10 @@ public record PeerPlan(
         return detours.overUdp() == null ? connection : detours.overUdp();
     }
 
+    PeerPlan with(Connection other) {
+        return new PeerPlan(peer, name, kind, address, pods, via, other, routes, reason, detours);
+    }
+
     /** What binds the two nodes. */
     public enum Kind {
         /** The tunnel between a node and a connector: always there, and the relay. */

@@ -17,6 +17,7 @@ import io.selvedge.paths.Reachability;
 import io.selvedge.plan.HostNetwork;
 import io.selvedge.plan.OverTcp;
 import io.selvedge.plan.Plan;
+import io.selvedge.plan.WayOut;
 import io.selvedge.plan.service.LinkStates;
 import io.selvedge.report.Chronicle;
 import java.time.Duration;
@@ -66,6 +67,7 @@ public final class NodeCore {
     private boolean unplanned;
     private Set<IpAddress> silent = Set.of();
     private Set<Subject> blocked = Set.of();
+    private WayOut way = WayOut.PLAIN;
     private HostNetwork underlay = HostNetwork.UNKNOWN;
     private SortedMap<Cidr, Cidr> overlapping = new TreeMap<>();
     private SortedSet<Subject> near = new TreeSet<>();
@@ -116,15 +118,15 @@ public final class NodeCore {
             case NodeInput.Surrounded(var now) -> surround(now);
             case NodeInput.ConnectorSilent(var addresses) -> {
                 silent = addresses;
-                if (view != null) {
-                    plan(view);
-                }
+                planAgain();
             }
             case NodeInput.UdpBlocked(var connectors) -> {
                 blocked = connectors;
-                if (view != null) {
-                    plan(view);
-                }
+                planAgain();
+            }
+            case NodeInput.Steered(var other) -> {
+                way = other;
+                planAgain();
             }
             case NodeInput.MachineHolds(var plan) -> hold(plan);
             case NodeInput.MachineHoldsPart(var plan) -> {
@@ -174,9 +176,15 @@ public final class NodeCore {
         }
     }
 
+    private void planAgain() {
+        if (view != null) {
+            plan(view);
+        }
+    }
+
     private void plan(View believed) {
         try {
-            var byRecords = OverTcp.of(planner.apply(believed), blocked);
+            var byRecords = OverTcp.of(way.of(planner.apply(believed), underlay), blocked);
             var plan = underlay.routed(underlay.sparedBy(byRecords, believed), silent);
             var overlaps = underlay.overlaps(believed);
             if (!overlaps.equals(overlapping)) {

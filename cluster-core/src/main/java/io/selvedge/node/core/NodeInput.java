@@ -12,6 +12,7 @@ import io.selvedge.paths.Observed;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.plan.HostNetwork;
 import io.selvedge.plan.Plan;
+import io.selvedge.plan.WayOut;
 import io.selvedge.plan.service.LinkStates;
 import java.util.Collection;
 import java.util.List;
@@ -74,6 +75,9 @@ public sealed interface NodeInput {
             connectors = Set.copyOf(connectors);
         }
     }
+
+    /** By which uplink tunnels are to go. */
+    record Steered(WayOut way) implements NodeInput {}
 
     /** The paths of a plan were looked at, and what was to be done for them was done. */
     record PathsSeen(Plan plan, Observed observed, SortedMap<String, PeerPath> paths)

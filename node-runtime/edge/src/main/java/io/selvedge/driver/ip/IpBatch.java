@@ -83,9 +83,15 @@ record IpBatch(
                     IpResource.RuleToTable _,
                     IpResource.ProbeRule _,
                     IpResource.AnswerRule _,
-                    IpResource.ProbeStop _ ->
+                    IpResource.ProbeStop _,
+                    IpResource.SourceRule _,
+                    IpResource.SpecificRule _ ->
                     4;
-            case IpResource.PathRoute _, IpResource.ProbeRoute _, IpResource.EdgeRoute _ -> 5;
+            case IpResource.PathRoute _,
+                    IpResource.ProbeRoute _,
+                    IpResource.EdgeRoute _,
+                    IpResource.UplinkRoute _ ->
+                    5;
             case IpResource.Forwarder _, IpResource.Sysctl _ -> 6;
         };
     }
@@ -141,6 +147,10 @@ record IpBatch(
             case IpResource.ProbeStop(var from, var priority) ->
                     rules(from.isV6())
                             .add("rule add " + rule(probes(from) + "unreachable", priority));
+            case IpResource.SourceRule rule ->
+                    rules(rule.from().isV6()).add("rule add " + source(rule));
+            case IpResource.SpecificRule rule -> rules(rule.v6()).add("rule add " + specific(rule));
+            case IpResource.UplinkRoute route -> last.add("route replace " + uplinkRoute(route));
             case IpResource.EdgeRoute route -> last.add("route replace " + edgeRoute(route));
             case IpResource.PathRoute route -> first.add("route replace " + pathRoute(route));
             case IpResource.ProbeRoute route -> first.add("route replace " + probeRoute(route));
@@ -176,6 +186,10 @@ record IpBatch(
             case IpResource.ProbeStop(var from, var priority) ->
                     rules(from.isV6())
                             .add("rule del " + rule(probes(from) + "unreachable", priority));
+            case IpResource.SourceRule rule ->
+                    rules(rule.from().isV6()).add("rule del " + source(rule));
+            case IpResource.SpecificRule rule -> rules(rule.v6()).add("rule del " + specific(rule));
+            case IpResource.UplinkRoute route -> last.add("route del " + uplinkRoute(route));
             case IpResource.EdgeRoute route -> last.add("route del " + edgeRoute(route));
             case IpResource.PathRoute route -> last.add("route del " + pathRoute(route));
             case IpResource.ProbeRoute route -> last.add("route del " + probeRoute(route));
@@ -214,6 +228,25 @@ record IpBatch(
                         ? "unreachable " + route.to()
                         : route.to() + " " + hop.words() + " onlink";
         return way + " proto " + PROTOCOL + " table " + NodeDefaults.EDGE_TABLE;
+    }
+
+    private static String uplinkRoute(IpResource.UplinkRoute route) {
+        return "%s %s%s metric %d proto %d table %d"
+                .formatted(
+                        route.to(),
+                        route.by().words(),
+                        route.by().router() == null ? "" : " onlink",
+                        NodeDefaults.UPLINK_METRIC,
+                        PROTOCOL,
+                        route.table());
+    }
+
+    private static String source(IpResource.SourceRule rule) {
+        return rule("from %s lookup %d".formatted(rule.from(), rule.table()), rule.priority());
+    }
+
+    private static String specific(IpResource.SpecificRule rule) {
+        return rule("lookup main suppress_prefixlength 0", rule.priority());
     }
 
     private static String probeRoute(IpResource.ProbeRoute route) {

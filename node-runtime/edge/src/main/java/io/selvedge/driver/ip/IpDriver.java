@@ -80,6 +80,7 @@ public final class IpDriver implements Driver<IpResource> {
         var routes = IpListing.objects(seen.get(1));
         IpListing.routes(routes).forEach(found::add);
         IpListing.edgeRoutes(routes).forEach(found::add);
+        IpListing.uplinkRoutes(routes).forEach(found::add);
         IpListing.rules(IpListing.objects(seen.get(2)), false).forEach(found::add);
         if (IpListing.isV6Known()) {
             IpListing.rules(list("-6", "-d", "rule", "show"), true).forEach(found::add);
@@ -157,6 +158,9 @@ public final class IpDriver implements Driver<IpResource> {
             if (planned.resource() instanceof IpResource.EdgeRoute(var to, _)) {
                 // Invariant: '!' follows ' '.
                 remove.subSet("edge " + to + " ", "edge " + to + "!").clear();
+            } else if (planned.resource() instanceof IpResource.UplinkRoute(var to, var table, _)) {
+                var place = "uplink " + to + " table " + table;
+                remove.subSet(place + " ", place + "!").clear();
             }
         }
         return new Diff<>(remove, diff.add());

@@ -5,6 +5,7 @@ package io.selvedge.driver.ip;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IpResource;
+import io.selvedge.plan.Uplink;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -51,6 +52,17 @@ final class IpKeys {
                                                     IpAddress.parse(word[3]),
                                                     word[5],
                                                     IpAddress.parse(word[7])));
+                    case "uplink" ->
+                            new IpResource.UplinkRoute(
+                                    Cidr.parse(word[1]), Integer.parseInt(word[3]), uplink(word));
+                    case "source" ->
+                            new IpResource.SourceRule(
+                                    IpAddress.parse(word[1]),
+                                    Integer.parseInt(word[3]),
+                                    Integer.parseInt(word[5]));
+                    case "specific" ->
+                            new IpResource.SpecificRule(
+                                    word[1].equals("v6"), Integer.parseInt(word[3]));
                     case "unreachable" -> new IpResource.Unreachable(Cidr.parse(word[1]));
                     case "route" -> new IpResource.DeviceRoute(Cidr.parse(word[1]), word[3]);
                     case "forwarding" -> new IpResource.Forwarder(word[2]);
@@ -72,6 +84,14 @@ final class IpKeys {
                 word[1].equals("v6"),
                 Integer.parseInt(word[last - 2]),
                 Integer.parseInt(word[last]));
+    }
+
+    private static Uplink uplink(String[] word) {
+        int last = word.length - 1;
+        return new Uplink(
+                word[last - 2],
+                IpAddress.parse(word[last]),
+                word[4].equals("via") ? IpAddress.parse(word[5]) : null);
     }
 
     private static IpResource probes(String[] word) {

@@ -7,6 +7,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.NodeDefaults;
+import io.selvedge.plan.Uplink;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -164,6 +165,25 @@ final class IpListing {
                                 hop(route)));
     }
 
+    /** From the same. One that has lost its source is none, and so is replaced. */
+    static Stream<IpResource> uplinkRoutes(List<Map<String, Object>> routes) {
+        return routes.stream()
+                .filter(route ->
+                        number(route, "metric") == NodeDefaults.UPLINK_METRIC
+                                && route.containsKey("prefsrc"))
+                .map(route -> {
+                    var source = IpAddress.parse(text(route, "prefsrc"));
+                    var router =
+                            route.containsKey("gateway")
+                                    ? IpAddress.parse(text(route, "gateway"))
+                                    : null;
+                    return new IpResource.UplinkRoute(
+                            cidr(text(route, "dst"), null, source.isV6()),
+                            Integer.parseInt(text(route, "table")),
+                            new Uplink(text(route, "dev"), source, router));
+                });
+    }
+
     private static IpResource.@Nullable Hop hop(Map<String, Object> route) {
         return route.containsKey("gateway") && route.containsKey("prefsrc")
                 ? new IpResource.Hop(
@@ -203,9 +223,17 @@ final class IpListing {
             return Stream.of(
                     new IpResource.AnswerRule(from, device, Integer.parseInt(table), priority));
         }
-        return table.matches("[0-9]+") && text(rule, "src").equals("all")
-                ? Stream.of(new IpResource.RuleToTable(v6, Integer.parseInt(table), priority))
-                : Stream.of();
+        if (!table.matches("[0-9]+")) {
+            return rule.containsKey("suppress_prefixlen")
+                    ? Stream.of(new IpResource.SpecificRule(v6, priority))
+                    : Stream.of();
+        }
+        var from = text(rule, "src");
+        return Stream.of(
+                from.equals("all")
+                        ? new IpResource.RuleToTable(v6, Integer.parseInt(table), priority)
+                        : new IpResource.SourceRule(
+                                IpAddress.parse(from), Integer.parseInt(table), priority));
     }
 
     /** From {@code ip -j route show table all proto 83}. */

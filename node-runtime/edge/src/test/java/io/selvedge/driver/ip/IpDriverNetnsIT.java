@@ -66,6 +66,9 @@ class IpDriverNetnsIT extends IpContract {
             case IpResource.ProbeRule rule -> loseRule(rule.from(), rule.priority());
             case IpResource.AnswerRule rule -> loseRule(rule.from(), rule.priority());
             case IpResource.ProbeStop rule -> loseRule(rule.from(), rule.priority());
+            case IpResource.SourceRule rule -> loseRule(rule.from(), rule.priority());
+            case IpResource.SpecificRule _, IpResource.UplinkRoute _ ->
+                    throw new AssertionError("UplinksIT has these");
             case IpResource.PodBridge(var name, _) ->
                     node.exec("ip address flush dev %s scope global".formatted(name));
             case IpResource.ProbePod _ -> node.exec("ip link del selvedge-probe");

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.paths;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.paths.DataBudget.Reading;
+import io.selvedge.paths.DataBudget.Usage;
+import java.time.LocalDate;
+import org.junit.jupiter.api.Test;
+
+class DataBudgetTest {
+    private static final LocalDate DAY = LocalDate.parse("2027-01-14");
+
+    private final DataBudget budget = new DataBudget(1_000, 15);
+    private final Usage some =
+            budget.after(budget.first(new Reading("a", 5_000), DAY), new Reading("a", 5_600), DAY);
+
+    @Test
+    void o9_itCountsOnOverABoot() {
+        assertThat(some.bytes()).isEqualTo(600);
+        assertThat(budget.isSpent(some)).isFalse();
+        assertThat(budget.isSpent(budget.after(some, new Reading("b", 400), DAY))).isTrue();
+        assertThat(budget.after(some, new Reading("b", 5_700), DAY).bytes()).isEqualTo(6_300);
+    }
+
+    @Test
+    void o9_itRenewsOnItsDayAndNotByAClockThatWasNotSet() {
+        assertThat(budget.after(some, new Reading("a", 5_610), DAY.plusDays(1)))
+                .returns(10L, Usage::bytes)
+                .returns(DAY.plusDays(1), Usage::since);
+        assertThat(
+                        budget.after(
+                                budget.after(some, some.last(), DAY.minusMonths(3)),
+                                some.last(),
+                                DAY))
+                .isEqualTo(some);
+    }
+}
