@@ -16,6 +16,7 @@ import picocli.CommandLine.Command;
             RebootCommand.class,
             FailoverCommand.class,
             TunnelsCommand.class,
+            ThroughputCommand.class,
             KubernetesCommand.class,
             FloodCommand.class,
             ServicesCommand.class,
