@@ -5,9 +5,10 @@ package io.selvedge.bench;
 import io.selvedge.authority.RegistrationsFolder;
 import io.selvedge.bench.Figure.Unit;
 import io.selvedge.driver.ipsec.Charon;
+import io.selvedge.driver.ipsec.CharonIpsec;
 import io.selvedge.driver.ipsec.CharonSettings;
+import io.selvedge.driver.ipsec.Esp;
 import io.selvedge.driver.ipsec.OwnIkeKey;
-import io.selvedge.driver.ipsec.UserspaceIpsec;
 import io.selvedge.fabric.record.Statement;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Exec;
@@ -47,11 +48,23 @@ import java.util.stream.Stream;
 record ManyTunnels(Path manifests, Crowd crowd, Progress progress) implements Benchmark {
     private static final String NAME = "bench";
     private static final String CONNECTOR = "cloud2";
-    private static final Netns PLAYER = new Netns("selv-" + NAME + "-crowd");
-    private static final Duration PATIENCE = Duration.ofMinutes(5);
+    private static final IpAddress CONNECTORS = IpAddress.parse("10.99.2.2");
 
-    /** As often as an edge tries again. */
+    /**
+     * The crowd's, which it is told: to find it, its daemon would read all routes for each tunnel.
+     */
+    private static final IpAddress OUTSIDE = IpAddress.parse("10.99.2.200");
+
+    private static final Netns PLAYER = new Netns("selv-" + NAME + "-crowd");
+    private static final Duration PATIENCE = Duration.ofMinutes(8);
+
     private static final Duration AGAIN = Duration.ofSeconds(2);
+
+    /**
+     * Beginnings under way: one daemon that plays all has no time for more, and drowns in its own
+     * repeats.
+     */
+    private static final int AT_ONCE = 150;
 
     @Override
     public List<Figure> measure(Checkout build) {
@@ -89,8 +102,9 @@ record ManyTunnels(Path manifests, Crowd crowd, Progress progress) implements Be
                         new CharonSettings(
                                 lab.files().resolve("crowd"),
                                 Path.of("/usr/sbin/charon-systemd"),
-                                PLAYER.command(List.of())));
-        try (var player = new UserspaceIpsec(charon, keys)) {
+                                PLAYER.command(List.of())),
+                        Esp.AUTO);
+        try (var player = new CharonIpsec(charon, keys)) {
             load(player, keys, connections);
             progress.print(
                     "all stand for the first time after %.0f s"
@@ -133,7 +147,7 @@ record ManyTunnels(Path manifests, Crowd crowd, Progress progress) implements Be
         progress.print(crowd.size() + " nodes are wanted");
         for (long start = System.nanoTime();
                 System.nanoTime() - start < PATIENCE.toNanos();
-                Await.pass(AGAIN)) {
+                Await.pass(AGAIN.multipliedBy(5))) {
             var said =
                     RecordFile.peek(data.resolve("records"), _ -> true).stream()
                             .flatMap(record -> record.statement().stream())
@@ -168,15 +182,16 @@ record ManyTunnels(Path manifests, Crowd crowd, Progress progress) implements Be
                     var own = new TreeSet<>(edge.podCidrs());
                     own.add(edge.fabricAddress().asCidr());
                     return new Connection(
-                            edge.name(),
-                            edge.ikeKey(),
-                            CONNECTOR,
-                            connector.ikeKey(),
-                            List.of(IpAddress.parse("10.99.2.2")),
-                            Connection.IKE_PORT,
-                            true,
-                            own,
-                            wide);
+                                    edge.name(),
+                                    edge.ikeKey(),
+                                    CONNECTOR,
+                                    connector.ikeKey(),
+                                    List.of(CONNECTORS),
+                                    Connection.IKE_PORT,
+                                    true,
+                                    own,
+                                    wide)
+                            .between(OUTSIDE, List.of(CONNECTORS));
                 })
                 .toList();
     }
@@ -202,8 +217,7 @@ record ManyTunnels(Path manifests, Crowd crowd, Progress progress) implements Be
                                 "")));
     }
 
-    private static void load(
-            UserspaceIpsec player, List<OwnIkeKey> keys, List<Connection> connections)
+    private static void load(CharonIpsec player, List<OwnIkeKey> keys, List<Connection> connections)
             throws IOException {
         var wanted = new TreeMap<String, Planned<IpsecResource>>();
         Stream.<IpsecResource>concat(
@@ -217,7 +231,7 @@ record ManyTunnels(Path manifests, Crowd crowd, Progress progress) implements Be
     }
 
     /** Begins what is missing until all stand; in seconds. */
-    private double connect(UserspaceIpsec player, List<Connection> connections) {
+    private double connect(CharonIpsec player, List<Connection> connections) {
         long start = System.nanoTime();
         for (; System.nanoTime() - start < PATIENCE.toNanos(); Await.pass(AGAIN)) {
             try {
@@ -228,8 +242,9 @@ record ManyTunnels(Path manifests, Crowd crowd, Progress progress) implements Be
                     return (System.nanoTime() - start) / 1e9;
                 }
                 var begun = all.stream().map(Association::connection).collect(Collectors.toSet());
+                long room = AT_ONCE - (all.size() - standing);
                 for (var connection : connections) {
-                    if (!begun.contains(connection.name())) {
+                    if (!begun.contains(connection.name()) && room-- > 0) {
                         player.initiate(connection);
                     }
                 }

@@ -11,6 +11,7 @@ import io.selvedge.driver.ip.PathRouteDriver;
 import io.selvedge.driver.ip.ProbeNamespace;
 import io.selvedge.driver.ipsec.Charon;
 import io.selvedge.driver.ipsec.CharonSettings;
+import io.selvedge.driver.ipsec.Esp;
 import io.selvedge.driver.nft.BootFilter;
 import io.selvedge.driver.nft.BootFilterDriver;
 import io.selvedge.driver.nft.FloodBrake;
@@ -145,7 +146,7 @@ public final class Installation {
         if (Files.notExists(daemon.configuration())) {
             return;
         }
-        new Charon(daemon).stop();
+        new Charon(daemon, Esp.AUTO).stop();
         var table = Integer.toString(daemon.table());
         for (var family : List.of("-4", "-6")) {
             if (host.attempt(Map.of(), "", List.of("ip", family, "route", "show", "table", table))

@@ -25,6 +25,7 @@ import io.selvedge.node.paths.PathsActor;
 import io.selvedge.node.report.ReportsActor;
 import io.selvedge.node.services.ServicesActor;
 import io.selvedge.node.status.ChangeTimes;
+import io.selvedge.node.uplinks.UplinksActor;
 import io.selvedge.plan.Plan;
 import java.time.Duration;
 import java.util.List;
@@ -68,6 +69,9 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
         Behavior<ServicesActor.Command> services(Consumer<NodeInput> core);
 
         Behavior<ReportsActor.Command> reports();
+
+        /** Null on a node that leaves its way out to the host. */
+        @Nullable Behavior<UplinksActor.RoundOver> uplinks(Consumer<NodeInput> core);
 
         /** Told when news come, and when the machine holds what they lead to. */
         ChangeTimes changes();
@@ -117,6 +121,10 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
         health = context.spawn(part(family.health(happened), self), "health", blocking);
         reports = context.spawn(part(family.reports(), self), "reports", blocking);
 
+        var uplinks = family.uplinks(happened);
+        if (uplinks != null) {
+            var _ = context.spawn(part(uplinks, self), "uplinks", blocking);
+        }
         timers.startTimerWithFixedDelay(
                 new Happened(new NodeInput.PublishDue()), NodeCore.PUBLISH_AGAIN);
     }

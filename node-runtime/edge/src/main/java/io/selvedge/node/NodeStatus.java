@@ -3,6 +3,7 @@
 package io.selvedge.node;
 
 import com.fasterxml.jackson.jr.ob.JSON;
+import io.selvedge.driver.ipsec.Esp;
 import io.selvedge.driver.nft.Drops;
 import io.selvedge.membership.ClusterPlane;
 import io.selvedge.model.Subject;
@@ -11,6 +12,7 @@ import io.selvedge.node.metrics.NodeMetrics;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.status.OperationLedger;
 import io.selvedge.node.status.StatusBoard;
+import io.selvedge.node.status.UplinkState;
 import io.selvedge.paths.Health;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
@@ -26,6 +28,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -47,6 +50,7 @@ final class NodeStatus {
     private final OperationLedger ledger;
     private final Supplier<Duration> fabricUptime;
     private final Supplier<@Nullable ClusterPlane> cluster;
+    private final Supplier<Esp> esp;
     private final Drops drops;
 
     NodeStatus(
@@ -55,7 +59,9 @@ final class NodeStatus {
             OperationLedger ledger,
             Supplier<Duration> fabricUptime,
             Supplier<@Nullable ClusterPlane> cluster,
+            Supplier<Esp> esp,
             Drops drops) {
+        this.esp = esp;
         this.name = name;
         this.board = board;
         this.ledger = ledger;
@@ -113,6 +119,8 @@ final class NodeStatus {
         document.put("digests", digests);
         document.put("tunnels", board.paths().peers().values().stream().map(this::tunnel).toList());
         document.put("connectors", connectors());
+        document.put("esp", esp.get().toString());
+        document.put("uplinks", board.uplinks().stream().map(NodeStatus::uplink).toList());
         document.put("operations", operations());
         var refusals = new LinkedHashMap<String, Long>();
         fabric.refusals().forEach((cause, count) -> refusals.put(kebab(cause), count));
@@ -151,6 +159,19 @@ final class NodeStatus {
                                         self, settings.payload().connectors().keySet())),
                         "held",
                         names.apply(decided.view().connectorsOf(self))));
+    }
+
+    private static Map<String, @Nullable Object> uplink(UplinkState state) {
+        var uplink = new LinkedHashMap<String, @Nullable Object>();
+        var budget = state.budget();
+        var usage = state.usage();
+        uplink.put("device", state.device());
+        uplink.put("state", lower(state.use()));
+        uplink.put("address", Objects.toString(state.address(), null));
+        uplink.put("budgetBytes", budget == null ? null : budget.bytes());
+        uplink.put("usedBytes", usage == null ? null : usage.bytes());
+        uplink.put("renews", usage == null ? null : usage.since().plusMonths(1).toString());
+        return uplink;
     }
 
     private static List<Map<String, Object>> members(ClusterPlane plane) {

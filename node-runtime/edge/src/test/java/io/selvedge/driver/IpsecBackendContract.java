@@ -351,7 +351,7 @@ public abstract class IpsecBackendContract {
                 .allMatch(association -> association.state() != Association.State.ESTABLISHED);
     }
 
-    private static void untilAsserted(ThrowingRunnable assertion) {
+    protected static void untilAsserted(ThrowingRunnable assertion) {
         await().atMost(Duration.ofSeconds(15))
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(20))
@@ -366,7 +366,7 @@ public abstract class IpsecBackendContract {
         return connection("right", RIGHT_KEY, "left", key, false, RIGHT, LEFT);
     }
 
-    private Connection connection(
+    protected Connection connection(
             String localId,
             OwnIkeKey localKey,
             String remoteId,
@@ -391,7 +391,7 @@ public abstract class IpsecBackendContract {
         return Diff.between(backend.observe(), desired(key, connections));
     }
 
-    private static void apply(IpsecBackend backend, IkeKey key, Connection... connections)
+    protected static void apply(IpsecBackend backend, IkeKey key, Connection... connections)
             throws IOException {
         backend.apply(diff(backend, key, connections));
         assertThat(diff(backend, key, connections).isEmpty()).isTrue();
@@ -411,7 +411,7 @@ public abstract class IpsecBackendContract {
         return new Planned<>(resource, new Reason("the contract", List.of()));
     }
 
-    private static SortedSet<Cidr> cidrs(String... texts) {
+    protected static SortedSet<Cidr> cidrs(String... texts) {
         var cidrs = new TreeSet<Cidr>();
         for (String text : texts) {
             cidrs.add(Cidr.parse(text));
@@ -419,7 +419,7 @@ public abstract class IpsecBackendContract {
         return cidrs;
     }
 
-    private static OwnIkeKey newKey() {
+    protected static OwnIkeKey newKey() {
         try {
             var generator = KeyPairGenerator.getInstance("EC");
             generator.initialize(new ECGenParameterSpec("secp256r1"));

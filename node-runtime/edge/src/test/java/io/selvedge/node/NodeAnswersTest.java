@@ -4,6 +4,7 @@ package io.selvedge.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.driver.ipsec.Esp;
 import io.selvedge.node.metrics.HttpDoor;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.settings.NodeSettings;
@@ -51,6 +52,7 @@ class NodeAnswersTest {
                         new OperationLedger(),
                         () -> Duration.ZERO,
                         () -> null,
+                        () -> Esp.AUTO,
                         Map::of);
         var http =
                 new HttpDoor(board, TreeMap::new, () -> status.metrics(new ProbeCounts(), folder));

@@ -27,6 +27,7 @@ import io.selvedge.node.services.ServicesActor;
 import io.selvedge.node.status.ChangeTimes;
 import io.selvedge.node.status.StatusBoard;
 import io.selvedge.node.testing.SmallFabric;
+import io.selvedge.node.uplinks.UplinksActor;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.StandingPlan;
 import java.time.Duration;
@@ -201,6 +202,11 @@ class NodeGuardianTest {
 
         @Override
         public Behavior<ServicesActor.Command> services(Consumer<NodeInput> core) {
+            return Behaviors.ignore();
+        }
+
+        @Override
+        public Behavior<UplinksActor.RoundOver> uplinks(Consumer<NodeInput> core) {
             return Behaviors.ignore();
         }
 

@@ -4,6 +4,7 @@ package io.selvedge.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.driver.ipsec.Esp;
 import io.selvedge.driver.nft.Count;
 import io.selvedge.node.status.OperationLedger;
 import io.selvedge.node.status.StatusBoard;
@@ -21,6 +22,7 @@ class NodeStatusTest {
                     new OperationLedger(),
                     () -> Duration.ZERO,
                     () -> null,
+                    () -> Esp.AUTO,
                     () -> Map.of("pair_dropped", new Count(3, 180)));
 
     @Test

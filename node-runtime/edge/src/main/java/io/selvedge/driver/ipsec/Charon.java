@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ipsec;
 
+import io.selvedge.driver.Commands;
 import io.selvedge.file.BoundedFile;
 import io.selvedge.jvici.ViciClient;
 import java.io.IOException;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -43,6 +45,9 @@ public final class Charon {
     private static final int WORDS_MAX = 64 * 1024;
 
     private final CharonSettings settings;
+    private final Esp wanted;
+    private final XfrmDevice xfrm;
+    private final Batching batching = new Batching(new Commands(List.of()));
     private final @Nullable Charon before;
     private final Consumer<String> replaced;
     private @Nullable IOException refusal;
@@ -52,10 +57,11 @@ public final class Charon {
     /** Whether one has served, so that another one is a replacement. */
     private volatile boolean served;
 
-    private volatile DaemonProcess.@Nullable Tun tun;
+    /** Whether the daemon that was seen last has its device still. */
+    private volatile BooleanSupplier whole = () -> false;
 
-    public Charon(CharonSettings settings) {
-        this(settings, null, _ -> {});
+    public Charon(CharonSettings settings, Esp wanted) {
+        this(settings, wanted, null, _ -> {});
     }
 
     /**
@@ -63,14 +69,36 @@ public final class Charon {
      *     they come
      * @param replaced told why a daemon is, each time; on any thread
      */
-    public Charon(CharonSettings settings, @Nullable Charon before, Consumer<String> replaced) {
+    public Charon(
+            CharonSettings settings,
+            Esp wanted,
+            @Nullable Charon before,
+            Consumer<String> replaced) {
         this.settings = settings;
+        this.wanted = wanted;
+        this.xfrm =
+                new XfrmDevice(
+                        new Commands(settings.launcher()),
+                        settings.device(),
+                        settings.interfaceId());
         this.before = before;
         this.replaced = replaced;
     }
 
-    int natPort() {
-        return settings.natPort();
+    CharonSettings settings() {
+        return settings;
+    }
+
+    /** Where the daemon encrypts that was started last; where it is wanted, before any was. */
+    public Esp esp() {
+        try {
+            return BoundedFile.text(settings.configuration(), WORDS_MAX)
+                            .contains(CharonSettings.LIBIPSEC)
+                    ? Esp.USERSPACE
+                    : Esp.KERNEL;
+        } catch (IOException neverStarted) {
+            return wanted;
+        }
     }
 
     public Path socket() {
@@ -113,7 +141,6 @@ public final class Charon {
             replaced("the IKE daemon has ended");
         }
         try {
-            TunDevice.require();
             var started = start();
             awaitAnswer(started);
             try {
@@ -133,6 +160,18 @@ public final class Charon {
         }
     }
 
+    /** Notes how many packets its children have counted, in and out. */
+    void carried(long packets) {
+        try {
+            batching.count(
+                    packets,
+                    System.nanoTime() / 1_000_000,
+                    () -> esp() == Esp.USERSPACE ? process() : null);
+        } catch (IOException noProgram) {
+            LOG.atInfo().log("packets are not batched: {}", noProgram.getMessage());
+        }
+    }
+
     /** It was heard of by whoever keeps a connection to it. */
     void answered() {
         silentSince = 0;
@@ -146,15 +185,26 @@ public final class Charon {
 
     /** Whether the daemon that runs has its device still; cheap, for it is asked every second. */
     boolean isWhole() {
-        var known = tun;
-        if (known != null && known.stands()) {
+        if (whole.getAsBoolean()) {
             return true;
         }
         var running = process();
+        if (running == null) {
+            return true;
+        }
+        var process = new DaemonProcess(running.pid());
         try {
-            var held = running == null ? null : new DaemonProcess(running.pid()).tun();
-            tun = held != null && held.device().equals(settings.device()) ? held : null;
-            return running == null || tun != null;
+            var esp = esp();
+            if (wanted != Esp.AUTO && wanted != esp) {
+                return false;
+            }
+            if (esp == Esp.KERNEL) {
+                whole = () -> running.isAlive() && process.sees(settings.device());
+            } else {
+                var tun = process.tun();
+                whole = () -> tun != null && tun.device().equals(settings.device()) && tun.stands();
+            }
+            return whole.getAsBoolean();
         } catch (IOException ended) {
             return false;
         }
@@ -163,7 +213,18 @@ public final class Charon {
     /** Ends it when it is not. */
     private boolean isWell(ProcessHandle running) throws IOException {
         if (!isWhole()) {
-            end(running, "has lost its device " + settings.device());
+            if (wanted == Esp.KERNEL && esp() == Esp.USERSPACE) {
+                try {
+                    xfrm.tryAnother();
+                } catch (IOException cannot) {
+                    throw noKernel(cannot);
+                }
+            }
+            end(
+                    running,
+                    wanted == Esp.AUTO || wanted == esp()
+                            ? "has lost its device " + settings.device()
+                            : "does not encrypt where ipsec.backend says");
             return false;
         }
         var process = new DaemonProcess(running.pid());
@@ -241,7 +302,7 @@ public final class Charon {
         Files.createDirectories(
                 settings.directory(),
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-        Files.writeString(settings.configuration(), settings.userspaceConfiguration());
+        Files.writeString(settings.configuration(), settings.text(prepare()));
         Files.deleteIfExists(settings.socket());
         var command = new ArrayList<>(List.of("setsid"));
         command.addAll(settings.launcher());
@@ -258,6 +319,46 @@ public final class Charon {
         Files.writeString(fresh, process.pid() + "\n");
         Files.move(fresh, settings.pid(), StandardCopyOption.ATOMIC_MOVE);
         return process;
+    }
+
+    /**
+     * Clears away what the daemon before left in the kernel, and finds where the next one encrypts.
+     */
+    private Esp prepare() throws IOException {
+        if (wanted == Esp.KERNEL || (wanted == Esp.AUTO && esp() != Esp.USERSPACE)) {
+            try {
+                xfrm.make();
+                return Esp.KERNEL;
+            } catch (IOException cannot) {
+                if (wanted == Esp.KERNEL) {
+                    throw noKernel(cannot);
+                }
+                LOG.atInfo().log("ESP is in userspace, for {}", cannot.getMessage());
+            }
+        } else if (esp() == Esp.KERNEL) {
+            xfrm.remove();
+        }
+
+        TunDevice.require();
+        return Esp.USERSPACE;
+    }
+
+    private static IOException noKernel(IOException why) {
+        return new IOException(
+                "ipsec.backend = kernel, but %s: load the modules xfrm_interface, esp4 and esp6, or write auto"
+                        .formatted(why.getMessage()),
+                why);
+    }
+
+    /**
+     * Ends one whose tunnels somebody took from the kernel: it would hold them for ever. Runs a
+     * program.
+     */
+    synchronized void requireStates() throws IOException {
+        var running = esp() == Esp.KERNEL ? process() : null;
+        if (running != null && !xfrm.isIntact()) {
+            end(running, "has lost its states or policies to 'ip xfrm flush', or the like");
+        }
     }
 
     private void requireDevice() throws IOException {
@@ -302,15 +403,17 @@ public final class Charon {
     /** Ends the daemon and with it all tunnels: for uninstalling and for laboratories. */
     public void stop() throws IOException {
         var process = process();
-        if (process == null) {
-            return;
+        if (process != null) {
+            process.destroy();
+            if (process.onExit().completeOnTimeout(process, 5, TimeUnit.SECONDS).join().isAlive()) {
+                process.destroyForcibly();
+                process.onExit().completeOnTimeout(process, 5, TimeUnit.SECONDS).join();
+            }
         }
-        process.destroy();
-        var exit = process.onExit().completeOnTimeout(process, 5, TimeUnit.SECONDS);
-        if (exit.join().isAlive()) {
-            process.destroyForcibly();
-            process.onExit().completeOnTimeout(process, 5, TimeUnit.SECONDS).join();
+        if (esp() == Esp.KERNEL) {
+            xfrm.remove();
         }
+
         Files.deleteIfExists(settings.pid());
     }
 }

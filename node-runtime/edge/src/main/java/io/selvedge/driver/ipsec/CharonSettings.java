@@ -17,7 +17,7 @@ import java.util.List;
  * @param natPort of IKE and ESP in UDP; 0 likewise
  * @param table that the daemon puts the routes of its tunnels in
  * @param tablePriority of the rule that leads to that table
- * @param device the TUN device that it makes: daemons number theirs as they start
+ * @param device of its tunnels: with ESP in userspace daemons number theirs as they start
  */
 public record CharonSettings(
         Path directory,
@@ -35,6 +35,9 @@ public record CharonSettings(
     private static final int AFTER_MAIN = 40_000;
 
     private static final int SOCKET_PATH_MAX = 107;
+
+    /** The plugin of ESP in userspace. */
+    static final String LIBIPSEC = "kernel-libipsec";
 
     public CharonSettings {
         directory = directory.toAbsolutePath();
@@ -108,8 +111,16 @@ public record CharonSettings(
         return directory.resolve("charon.pid");
     }
 
-    /** The text of strongswan.conf for ESP in userspace (kernel-libipsec before kernel-netlink). */
-    String userspaceConfiguration() {
+    /**
+     * The {@code if_id} of its device, where that is an XFRM interface: one that nobody counts up
+     * to.
+     */
+    int interfaceId() {
+        return 0x5e1e0000 + table;
+    }
+
+    /** The text of strongswan.conf. Of the plugins that can encrypt, the first does. */
+    String text(Esp esp) {
         return """
         # Written by Selvedge when it starts the daemon; changes are lost.
         swanctl {
@@ -118,7 +129,7 @@ public record CharonSettings(
         charon {
           load_modular = no
           load = random nonce openssl pem pkcs1 pkcs8 pubkey x509 revocation constraints kdf drbg \
-        kernel-libipsec kernel-netlink socket-default vici counters
+        %skernel-netlink socket-default vici counters
           install_virtual_ip = no
           port = %d
           port_nat_t = %d
@@ -140,6 +151,8 @@ public record CharonSettings(
           cookie_threshold = 500
           cookie_threshold_ip = 200
           block_threshold = 400
+          # Else a connector reads all routes for each association, whenever any route changes.
+          process_route = %s
           plugins {
             vici {
               socket = unix://%s
@@ -157,6 +170,14 @@ public record CharonSettings(
           }
         }
         """
-                .formatted(port, natPort, table, tablePriority, socket(), log());
+                .formatted(
+                        esp == Esp.KERNEL ? "" : LIBIPSEC + " ",
+                        port,
+                        natPort,
+                        table,
+                        tablePriority,
+                        port != 0 && tablePriority == BEFORE_MAIN ? "no" : "yes",
+                        socket(),
+                        log());
     }
 }

@@ -6,8 +6,10 @@ import io.selvedge.jvici.Message;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IpsecResource.Connection;
+import io.selvedge.plan.IpsecResource.Selectors;
 import java.util.List;
 import java.util.SortedSet;
+import java.util.TreeMap;
 
 /** A planned connection in the words of VICI's {@code load-conn}. */
 final class ConnectionMessage {
@@ -18,13 +20,17 @@ final class ConnectionMessage {
     private ConnectionMessage() {}
 
     /**
-     * @param natPort the daemon's port for IKE and ESP; 0 where the kernel chose it
+     * @param esp where the daemon that runs encrypts
      */
-    static Message of(Connection connection, int natPort) {
-        return Message.builder().section(connection.name(), settings(connection, natPort)).build();
+    static Message of(Connection connection, CharonSettings daemon, Esp esp) {
+        return Message.builder()
+                .section(
+                        connection.name(),
+                        settings(connection, daemon.natPort(), children(connection, daemon, esp)))
+                .build();
     }
 
-    private static Message settings(Connection connection, int natPort) {
+    private static Message settings(Connection connection, int natPort, Message children) {
 
         boolean anywhere = connection.remoteAddresses().isEmpty();
         var remote =
@@ -44,7 +50,7 @@ final class ConnectionMessage {
                         .put("rekey_time", Integer.toString(rekeySeconds(connection.name())))
                         .section("local", auth(connection.localId(), connection.localKey()))
                         .section("remote", auth(connection.remoteId(), connection.remoteKey()))
-                        .section("children", children(connection));
+                        .section("children", children);
         if (!anywhere) {
             settings.put("remote_port", Integer.toString(connection.remotePort()));
             if (connection.remotePort() != Connection.IKE_PORT && natPort != 0) {
@@ -52,7 +58,13 @@ final class ConnectionMessage {
                 // 3948, 2.2).
                 settings.put("local_port", Integer.toString(natPort));
             }
-            if (connection.remoteAddresses().getFirst().toInetAddress().isLoopbackAddress()) {
+            if (connection.localAddress() != null) {
+                settings.list("local_addrs", List.of(connection.localAddress().toString()));
+            } else if (connection
+                    .remoteAddresses()
+                    .getFirst()
+                    .toInetAddress()
+                    .isLoopbackAddress()) {
                 settings.list(
                         "local_addrs", List.of("127.0.0.1")); // It finds no source for loopback.
             }
@@ -78,33 +90,34 @@ final class ConnectionMessage {
     }
 
     /** The second child is not restarted by the daemon: as the newest it would take all packets. */
-    private static Message children(Connection connection) {
-        var children =
-                Message.builder()
-                        .section(
-                                connection.child(),
-                                child(
-                                        connection.localSelectors(),
-                                        connection.remoteSelectors(),
-                                        connection.initiator()));
-        var transit = connection.transit();
-        if (transit != null) {
-            children.section(
-                    connection.transitChild(), child(transit.local(), transit.remote(), false));
+    private static Message children(Connection connection, CharonSettings daemon, Esp esp) {
+        var all = new TreeMap<String, Selectors>();
+        all.put(
+                connection.child(),
+                new Selectors(connection.localSelectors(), connection.remoteSelectors()));
+        if (connection.transit() != null) {
+            all.put(connection.transitChild(), connection.transit());
         }
+        var children = Message.builder();
+        all.forEach((name, selectors) -> {
+            var child = child(selectors, connection.initiator() && name.equals(connection.child()));
+            if (esp == Esp.KERNEL) {
+                KernelChild.add(child, connection, selectors.remote(), daemon.interfaceId());
+            }
+            children.section(name, child.build());
+        });
         return children.build();
     }
 
-    private static Message child(SortedSet<Cidr> local, SortedSet<Cidr> remote, boolean restarts) {
+    private static Message.Builder child(Selectors selectors, boolean restarts) {
         return Message.builder()
-                .list("local_ts", selectors(local))
-                .list("remote_ts", selectors(remote))
+                .list("local_ts", selectors(selectors.local()))
+                .list("remote_ts", selectors(selectors.remote()))
                 .list("esp_proposals", List.of(ESP_PROPOSAL))
                 .put("rekey_time", "1h")
                 .put("start_action", "none")
                 .put("close_action", "none")
-                .put("dpd_action", restarts ? "restart" : "clear")
-                .build();
+                .put("dpd_action", restarts ? "restart" : "clear");
     }
 
     private static List<String> selectors(SortedSet<Cidr> cidrs) {

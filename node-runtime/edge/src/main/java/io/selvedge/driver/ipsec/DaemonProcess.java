@@ -92,6 +92,15 @@ record DaemonProcess(long pid) {
         return null;
     }
 
+    /** Whether its network namespace has a device; not once it has ended. */
+    boolean sees(String device) {
+        try {
+            return lines("net/dev").anyMatch(line -> line.stripLeading().startsWith(device + ":"));
+        } catch (IOException ended) {
+            return false;
+        }
+    }
+
     /** The local UDP ports of its IPv4 sockets. */
     SortedSet<Integer> udpPorts() throws IOException {
         var own = new HashSet<String>();

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 /**
  * IPsec by strongSwan's charon: the daemon as a process of its own, spoken to over VICI. Entry:
- * {@link io.selvedge.driver.ipsec.IpsecBackends}. Knows nothing of plans or records beyond the
+ * {@link io.selvedge.driver.ipsec.CharonIpsec}. Knows nothing of plans or records beyond the
  * resources it is given.
  */
 @NullMarked

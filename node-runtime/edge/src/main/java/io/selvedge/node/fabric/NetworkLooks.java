@@ -8,7 +8,7 @@ import java.util.function.LongSupplier;
  * When this host's own network is due for a look: when it may have changed, and now and then,
  * whoever tells of changes or does not. Owned by one thread.
  */
-final class NetworkLooks {
+public final class NetworkLooks {
     /** So many times it is not due, at most. */
     static final int RESTS = 9;
 
@@ -19,12 +19,12 @@ final class NetworkLooks {
     /**
      * @param changes grows when the host's devices, addresses or routes may have become others
      */
-    NetworkLooks(LongSupplier changes) {
+    public NetworkLooks(LongSupplier changes) {
         this.changes = changes;
     }
 
     /** Asked once a second; when it is, whoever asks looks. */
-    boolean isDue() {
+    public boolean isDue() {
         long now = changes.getAsLong();
         if (now == seen && rests < RESTS) {
             rests++;
@@ -36,7 +36,7 @@ final class NetworkLooks {
     }
 
     /** The last look saw nothing. */
-    void failed() {
+    public void failed() {
         seen = Long.MIN_VALUE;
     }
 }

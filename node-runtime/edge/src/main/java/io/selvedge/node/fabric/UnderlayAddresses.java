@@ -6,6 +6,8 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.plan.HostNetwork;
+import io.selvedge.plan.NodeDefaults;
+import io.selvedge.plan.Uplink;
 import java.io.IOException;
 import java.net.NetworkInterface;
 import java.net.SocketException;
@@ -13,6 +15,8 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
@@ -20,9 +24,11 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** The addresses of this machine, without those on devices that Selvedge made. */
-final class UnderlayAddresses {
+public final class UnderlayAddresses {
     /** The main table's routes of IPv4 (proc(5)), whose fields are these. */
     private static final Path ROUTES = Path.of("/proc/net/route");
 
@@ -30,6 +36,7 @@ final class UnderlayAddresses {
 
     private static final int DESTINATION = 1;
     private static final int GATEWAY = 2;
+    private static final int METRIC = 6;
     private static final int MASK = 7;
 
     /** The same of IPv6, of all tables, and in hex throughout. */
@@ -37,11 +44,18 @@ final class UnderlayAddresses {
 
     private static final int PREFIX_LENGTH = 1;
     private static final int NEXT_HOP = 4;
+    private static final int METRIC_IPV6 = 5;
     private static final int FLAGS = 8;
     private static final int DEVICE = 9;
 
     /** RTF_REJECT and RTF_LOCAL of linux/ipv6_route.h. */
     private static final int NO_WAY_OUT = 0x0200 | 0x80000000;
+
+    private static final Path ADDRESSES_IPV6 = Path.of("/proc/net/if_inet6");
+    private static final int ADDRESS_FLAGS = 4;
+
+    /** IFA_F_TEMPORARY, DADFAILED, DEPRECATED and TENTATIVE of linux/if_addr.h. */
+    private static final int UNFIT = 0x01 | 0x08 | 0x20 | 0x40;
 
     private final Set<String> ownDevices;
 
@@ -49,7 +63,7 @@ final class UnderlayAddresses {
         this.ownDevices = Set.copyOf(ownDevices);
     }
 
-    static UnderlayAddresses besides(NodeSettings settings) {
+    public static UnderlayAddresses besides(NodeSettings settings) {
         return new UnderlayAddresses(settings.ownDevices());
     }
 
@@ -57,10 +71,9 @@ final class UnderlayAddresses {
      * The prefixes that they are of, and those that devices lead to without a router, as those of a
      * VPN do; one address alone is none.
      */
-    HostNetwork prefixes() throws IOException {
+    public HostNetwork prefixes() throws IOException {
         var routes = Files.readAllLines(ROUTES);
-        var routesOfIpv6 =
-                Files.exists(ROUTES_IPV6) ? Files.readAllLines(ROUTES_IPV6) : List.<String>of();
+        var routesOfIpv6 = routesOfIpv6();
         var prefixes = onLink(routes, ownDevices);
         prefixes.addAll(onLinkOfIpv6(routesOfIpv6, ownDevices));
         for (var device : NetworkInterface.networkInterfaces().toList()) {
@@ -75,6 +88,94 @@ final class UnderlayAddresses {
             }
         }
         return new HostNetwork(prefixes, routers(routes, routesOfIpv6));
+    }
+
+    /**
+     * Its default routes whose devices have a carrier and an address; of a family, the best first.
+     */
+    public List<Uplink> uplinks() throws IOException {
+        var uplinks = new ArrayList<Uplink>();
+        var unfit = unfit();
+        for (var route : defaults(Files.readAllLines(ROUTES), routesOfIpv6())) {
+            var device =
+                    ownDevices.contains(route.device())
+                            ? null
+                            : NetworkInterface.getByName(route.device());
+            if (device != null && device.isUp()) {
+                var router = route.router();
+                device.inetAddresses()
+                        .map(inet -> IpAddress.of(inet.getAddress()))
+                        .filter(address ->
+                                address.isV6() == route.v6()
+                                        && address.isOfUseToOthers()
+                                        && !unfit.contains(address))
+                        .min(
+                                Comparator.comparing((IpAddress address) ->
+                                                router == null
+                                                        || !Cidr.of(
+                                                                        address,
+                                                                        address.isV6() ? 64 : 24)
+                                                                .contains(router))
+                                        .thenComparing(Comparator.naturalOrder()))
+                        .filter(address ->
+                                uplinks.stream()
+                                        .noneMatch(known -> known.address().equals(address)))
+                        .ifPresent(address ->
+                                uplinks.add(new Uplink(route.device(), address, router)));
+            }
+        }
+        return uplinks;
+    }
+
+    /** Addresses of IPv6 that are no source to be held on to. */
+    private static Set<IpAddress> unfit() throws IOException {
+        return Files.notExists(ADDRESSES_IPV6)
+                ? Set.of()
+                : Files.readAllLines(ADDRESSES_IPV6).stream()
+                        .map(line -> line.split(" +", -1))
+                        .filter(field -> (Integer.parseInt(field[ADDRESS_FLAGS], 16) & UNFIT) != 0)
+                        .map(field -> addressOfIpv6(field[0]))
+                        .collect(Collectors.toSet());
+    }
+
+    record Default(boolean v6, long metric, String device, @Nullable IpAddress router) {}
+
+    static List<Default> defaults(List<String> routes, List<String> routesOfIpv6) {
+        var all = new ArrayList<Default>();
+        for (var line : routes) {
+            var field = line.split("\t", -1);
+            if (field.length > MASK && field[MASK].equals(NONE) && !field[0].equals("*")) {
+                all.add(
+                        new Default(
+                                false,
+                                Long.parseLong(field[METRIC]),
+                                field[0],
+                                field[GATEWAY].equals(NONE) ? null : address(field[GATEWAY])));
+            }
+        }
+        for (var line : routesOfIpv6) {
+            var field = line.split(" +", -1);
+            if (field.length > DEVICE
+                    && field[PREFIX_LENGTH].equals("00")
+                    && !isByUplink(field)
+                    && (Integer.parseUnsignedInt(field[FLAGS], 16) & NO_WAY_OUT) == 0) {
+                all.add(
+                        new Default(
+                                true,
+                                Long.parseLong(field[METRIC_IPV6], 16),
+                                field[DEVICE],
+                                field[NEXT_HOP].matches("0+")
+                                        ? null
+                                        : addressOfIpv6(field[NEXT_HOP])));
+            }
+        }
+
+        all.sort(Comparator.comparing(Default::v6).thenComparingLong(Default::metric));
+        return all;
+    }
+
+    private static List<String> routesOfIpv6() throws IOException {
+        return Files.exists(ROUTES_IPV6) ? Files.readAllLines(ROUTES_IPV6) : List.of();
     }
 
     /** Of several routes to a prefix, the kernel lists the best first. */
@@ -92,7 +193,9 @@ final class UnderlayAddresses {
         }
         for (var line : routesOfIpv6) {
             var field = line.split(" +", -1);
-            if (field.length > DEVICE && field[NEXT_HOP].chars().anyMatch(digit -> digit != '0')) {
+            if (field.length > DEVICE
+                    && field[NEXT_HOP].chars().anyMatch(digit -> digit != '0')
+                    && !isByUplink(field)) {
                 routers.putIfAbsent(
                         Cidr.of(
                                 addressOfIpv6(field[0]),
@@ -102,6 +205,11 @@ final class UnderlayAddresses {
         }
         routers.keySet().removeIf(prefix -> prefix.length() == 0);
         return routers;
+    }
+
+    /** One of our own, which the kernel lists among the host's. */
+    private static boolean isByUplink(String[] route) {
+        return Long.parseLong(route[METRIC_IPV6], 16) == NodeDefaults.UPLINK_METRIC;
     }
 
     private static IpAddress addressOfIpv6(String hex) {
@@ -133,6 +241,7 @@ final class UnderlayAddresses {
             var field = line.split(" +", -1);
             if (field.length > DEVICE
                     && field[NEXT_HOP].chars().allMatch(digit -> digit == '0')
+                    && !isByUplink(field)
                     && (Integer.parseUnsignedInt(field[FLAGS], 16) & NO_WAY_OUT) == 0
                     && !ownDevices.contains(field[DEVICE])) {
                 int length = Integer.parseInt(field[PREFIX_LENGTH], 16);

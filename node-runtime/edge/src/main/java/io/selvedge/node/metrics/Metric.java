@@ -20,6 +20,13 @@ enum Metric {
     TUNNEL_CARRIES(Type.GAUGE, "1 while pods' packets pass to a peer and back, else 0", "peer"),
     TUNNEL_PROVEN_TIMESTAMP_SECONDS(
             Type.GAUGE, "When a probe last came back from a peer; absent if never", "peer"),
+    UPLINK(
+            Type.GAUGE,
+            "1 for each uplink that the settings name, with its state",
+            "device",
+            "state"),
+    UPLINK_USED_BYTES(Type.GAUGE, "What a metered uplink has carried this month", "device"),
+    UPLINK_BUDGET_BYTES(Type.GAUGE, "What a metered uplink may carry in a month", "device"),
     PROBES_TOTAL(
             Type.COUNTER, "Probes: of paths, and of health as pods' packets go", "of", "result"),
 

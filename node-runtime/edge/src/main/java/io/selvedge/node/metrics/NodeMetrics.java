@@ -31,6 +31,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -92,8 +93,24 @@ public record NodeMetrics(
         text.family(Metric.TUNNEL_PROVEN_TIMESTAMP_SECONDS);
         tunnels.provenAt(Instant.now(), System.nanoTime() / 1_000_000)
                 .forEach((peer, at) -> text.add(seconds(at), peer));
+        uplinks(text);
         text.family(Metric.PROBES_TOTAL);
         probes.forEach((use, result, count) -> text.add(count, use, result));
+    }
+
+    private void uplinks(Exposition text) {
+        var uplinks = board.uplinks();
+        text.family(Metric.UPLINK);
+        uplinks.forEach(
+                each -> text.add(1, each.device(), each.use().name().toLowerCase(Locale.ROOT)));
+        text.family(Metric.UPLINK_USED_BYTES);
+        uplinks.forEach(each ->
+                Stream.ofNullable(each.usage())
+                        .forEach(usage -> text.add(usage.bytes(), each.device())));
+        text.family(Metric.UPLINK_BUDGET_BYTES);
+        uplinks.forEach(each ->
+                Stream.ofNullable(each.budget())
+                        .forEach(budget -> text.add(budget.bytes(), each.device())));
     }
 
     private void machine(Exposition text) {

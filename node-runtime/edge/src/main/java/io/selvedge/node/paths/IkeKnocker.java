@@ -47,6 +47,7 @@ public final class IkeKnocker implements Knocker {
     /** How many answers are awaited; those to older knocks count no more. */
     private static final int AWAITED_MAX = 1_024;
 
+    private final @Nullable IpAddress source;
     private final Consumer<Knock> answered;
     private final SecureRandom random = new SecureRandom();
 
@@ -64,6 +65,12 @@ public final class IkeKnocker implements Knocker {
 
     /** Any thread calls {@code answered}. */
     public IkeKnocker(Consumer<Knock> answered) {
+        this(null, answered);
+    }
+
+    /** One that knocks from an address of this host; from any, for null. */
+    public IkeKnocker(@Nullable IpAddress source, Consumer<Knock> answered) {
+        this.source = source;
         this.answered = answered;
     }
 
@@ -107,7 +114,11 @@ public final class IkeKnocker implements Knocker {
     private DatagramChannel channel() throws IOException {
         var open = channel;
         if (open == null || !open.isOpen()) {
-            open = DatagramChannel.open().bind(null);
+            open =
+                    UdpChannels.bound(
+                            source == null
+                                    ? new InetSocketAddress(0)
+                                    : UdpChannels.of(new Knock(source, 0)));
             channel = open;
             DatagramListener.start(open, "knocker", ANSWER_MAX, this::receive);
         }

@@ -79,6 +79,7 @@ public record NodeSettings(
     static NodeSettings of(Config config) {
         var _ = ServiceSettings.of(config);
         var _ = NameSettings.of(config);
+        var _ = UplinkSettings.of(config);
         var _ = port(config, "stun-port");
         return new NodeSettings(
                 required(config, "name"),
@@ -111,6 +112,10 @@ public record NodeSettings(
 
     public ServiceSettings services() {
         return ServiceSettings.of(all);
+    }
+
+    public UplinkSettings uplinks() {
+        return UplinkSettings.of(all);
     }
 
     public NameSettings names() {

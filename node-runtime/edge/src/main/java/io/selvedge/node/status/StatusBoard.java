@@ -17,6 +17,7 @@ import io.selvedge.plan.service.Surroundings;
 import io.selvedge.report.Outbox;
 import java.time.Instant;
 import java.util.Collections;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -121,6 +122,7 @@ public final class StatusBoard {
             new ConcurrentSkipListMap<>();
     private volatile Reports reports = new Reports(null, null);
     private volatile Naming naming = new Naming.Off();
+    private volatile List<UplinkState> uplinks = List.of();
     private volatile Fabric fabric = NOTHING;
     private volatile Serving serving = new Serving(Services.NONE, null, "");
     private volatile @Nullable Decided decided;
@@ -129,11 +131,11 @@ public final class StatusBoard {
     private volatile Tunnels tunnels = new Tunnels(new TreeMap<>());
     private volatile Paths paths = new Paths(new TreeMap<>(), false);
 
-    /** What is wrong now; anybody may say. */
     public FlightRecorder flights() {
         return flights;
     }
 
+    /** What is wrong now; anybody may say. */
     public Faults faults() {
         return faults;
     }
@@ -149,6 +151,15 @@ public final class StatusBoard {
 
     public void leave(Serving snapshot) {
         serving = snapshot;
+    }
+
+    /** The best first. */
+    public List<UplinkState> uplinks() {
+        return uplinks;
+    }
+
+    public void leave(List<UplinkState> snapshot) {
+        uplinks = List.copyOf(snapshot);
     }
 
     public Naming naming() {

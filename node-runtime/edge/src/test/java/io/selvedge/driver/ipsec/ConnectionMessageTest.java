@@ -10,8 +10,10 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IpsecResource.Connection;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ConnectionMessageTest {
@@ -56,7 +58,11 @@ class ConnectionMessageTest {
     }
 
     private static Message settings(Connection connection) {
-        return ConnectionMessage.of(connection, 0).section(connection.name());
+        return ConnectionMessage.of(
+                        connection,
+                        CharonSettings.relay(Path.of("/run/x"), Path.of("/no/charon")),
+                        Esp.USERSPACE)
+                .section(connection.name());
     }
 
     private static Connection connection(boolean initiator, IpAddress... remote) {
@@ -70,5 +76,33 @@ class ConnectionMessageTest {
                 initiator,
                 new TreeSet<>(List.of(Cidr.parse("10.244.1.0/24"), Cidr.parse("100.71.0.11/32"))),
                 new TreeSet<>(List.of(Cidr.parse("10.244.0.0/16"))));
+    }
+
+    @Test
+    void n12_inTheKernelNoTwoPeersOfOneNatShareAReqid() {
+        var key = new IkeKey(Bytes.of(new byte[91]));
+        var ends = new TreeSet<>(List.of(Cidr.parse("100.71.0.1/32")));
+        var daemon = CharonSettings.connector(Path.of("/run/x"), Path.of("/no/charon"));
+
+        assertThat(
+                        IntStream.range(0, 10_000)
+                                .mapToObj(number ->
+                                        new Connection(
+                                                "cloud1",
+                                                key,
+                                                "edge" + number,
+                                                key,
+                                                List.of(),
+                                                500,
+                                                false,
+                                                ends,
+                                                ends))
+                                .map(each ->
+                                        ConnectionMessage.of(each, daemon, Esp.KERNEL)
+                                                .section(each.name())
+                                                .section("children")
+                                                .section(each.child())
+                                                .text("reqid", "")))
+                .doesNotHaveDuplicates();
     }
 }

@@ -4,234 +4,58 @@ package io.selvedge.driver.ipsec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
-import io.selvedge.driver.IpsecBackend;
-import io.selvedge.driver.IpsecBackendContract;
-import io.selvedge.jvici.Message;
-import io.selvedge.jvici.ViciClient;
-import io.selvedge.model.IpAddress;
+import io.selvedge.driver.Commands;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
-/** The contract with real daemons, a cable between them, and packets through the tunnel. */
-class UserspaceIpsecIT extends IpsecBackendContract {
-    private static final Path BINARY = Path.of("/usr/sbin/charon-systemd");
-    private static CharonNamespace leftNamespace;
-    private static CharonNamespace rightNamespace;
-
-    @TempDir Path dir;
-    private Charon leftCharon;
-    private Charon rightCharon;
-    private UserspaceIpsec left;
-    private UserspaceIpsec right;
-
-    @BeforeAll
-    static void cable() throws IOException {
-        leftNamespace = CharonNamespace.create("left");
-        rightNamespace = CharonNamespace.create("right");
-        CharonNamespace.connect(leftNamespace, rightNamespace);
-        address(leftNamespace, 1);
-        address(rightNamespace, 2);
-    }
-
-    private static void address(CharonNamespace namespace, int number) throws IOException {
-        namespace.ip("address", "add", "10.9.0." + number + "/24", "dev", "wan");
-        namespace.ip("link", "set", "wan", "up");
-        namespace.ip("link", "add", "selvedge0", "type", "bridge");
-        namespace.ip("link", "set", "selvedge0", "up");
-        namespace.ip("address", "add", "10.50." + number + ".1/32", "dev", "selvedge0");
-        namespace.ip("address", "add", "100.71.0." + number + "/32", "dev", "selvedge0");
-    }
-
-    @AfterAll
-    static void unplug() throws IOException {
-        for (var namespace : new CharonNamespace[] {leftNamespace, rightNamespace}) {
-            if (namespace != null) {
-                namespace.close();
-            }
-        }
-    }
-
-    @BeforeEach
-    void start() throws IOException {
-        leftCharon = charon("left", leftNamespace);
-        rightCharon = charon("right", rightNamespace);
-        leftCharon.ensureRunning();
-        rightCharon.ensureRunning();
-        left = new UserspaceIpsec(leftCharon, List.of(LEFT_KEY));
-        right = new UserspaceIpsec(rightCharon, List.of(RIGHT_KEY));
-    }
-
-    private Charon charon(String name, CharonNamespace namespace) {
-        return new Charon(settings(name, namespace));
-    }
-
-    private CharonSettings settings(String name, CharonNamespace namespace) {
-        return new CharonSettings(dir.resolve(name), BINARY, namespace.prefix());
-    }
-
-    @AfterEach
-    void stop() throws IOException {
-        leftCharon.stop();
-        rightCharon.stop();
-        left.close();
-        right.close();
-    }
-
+class UserspaceIpsecIT extends CharonContract {
     @Override
-    protected IpsecBackend left() {
-        return left;
-    }
-
-    @Override
-    protected IpsecBackend right() {
-        return right;
-    }
-
-    @Override
-    protected IpsecBackend leftReopened() throws IOException {
-        left.close();
-        leftCharon = charon("left", leftNamespace);
-        left = new UserspaceIpsec(leftCharon, List.of(LEFT_KEY));
-        return left;
-    }
-
-    @Override
-    protected void loadForeignConnection(String name) throws IOException {
-        try (var vici = new ViciClient(leftCharon.socket(), Duration.ofSeconds(5))) {
-            var any = Message.builder().put("auth", "pubkey").build();
-            var connection =
-                    Message.builder()
-                            .put("version", "2")
-                            .section("local", any)
-                            .section("remote", any)
-                            .build();
-            vici.call("load-conn", Message.builder().section(name, connection).build());
-        }
-    }
-
-    @Override
-    protected List<String> foreignConnections() throws IOException {
-        try (var vici = new ViciClient(leftCharon.socket(), Duration.ofSeconds(5))) {
-            return vici.call("get-conns").texts("conns");
-        }
-    }
-
-    @Override
-    protected void killLeftDaemon() {
-        var process = Objects.requireNonNull(leftCharon.process());
-        process.destroyForcibly();
-        await().until(() -> !process.isAlive());
-    }
-
-    @Override
-    protected void cut() throws IOException {
-        leftNamespace.exec(
-                """
-                table inet cut {
-                  chain in { type filter hook input priority 0; udp dport { 500, 4500 } drop; }
-                  chain out { type filter hook output priority 0; udp dport { 500, 4500 } drop; }
-                }
-                """,
-                "nft",
-                "-f",
-                "-");
-    }
-
-    @Override
-    protected void heal() throws IOException {
-        leftNamespace.exec("delete table inet cut", "nft", "-f", "-");
-    }
-
-    @Override
-    protected IpAddress rightAddress() {
-        return IpAddress.parse("10.9.0.2");
+    Esp esp() {
+        return Esp.USERSPACE;
     }
 
     @Test
-    void packetsGoThroughAndAreCounted() throws IOException {
-        connect();
-
-        leftNamespace.exec("", "ping", "-c", "3", "-i", "0.05", "-I", "100.71.0.1", "10.50.2.1");
-
-        assertThat(left.associations().getFirst().children().getFirst().packetsOut())
-                .isGreaterThanOrEqualTo(3);
-    }
-
-    @Test
-    void theDaemonKnowsNothingOfThisProcess() throws IOException {
-        var process = Objects.requireNonNull(leftCharon.process());
-        String environment = Files.readString(Path.of("/proc/" + process.pid() + "/environ"));
-
-        assertThat(environment.split("\0", -1))
-                .as("PATH, STRONGSWAN_CONF and the end")
-                .hasSize(3)
-                .anyMatch(variable -> variable.startsWith("STRONGSWAN_CONF="));
-        String stat = Files.readString(Path.of("/proc/" + process.pid() + "/stat"));
-        assertThat(stat)
-                .as("leads its session")
-                .containsPattern("\\) \\S \\d+ \\d+ " + process.pid() + " ");
-        assertThat(leftCharon.ensureRunning()).as("started a second one").isFalse();
-    }
-
-    @Test
-    void saysWhyADaemonWasReplaced() throws IOException {
-        var said = new ArrayList<String>();
-        var watched = new Charon(settings("left", leftNamespace), null, said::add);
-        watched.ensureRunning();
-        var process = Objects.requireNonNull(leftCharon.process());
-        leftNamespace.exec("", "kill", "-STOP", Long.toString(process.pid()));
-        await().ignoreExceptions() // While it may only be busy.
-                .until(watched::ensureRunning);
-        assertThat(said).singleElement().asString().contains("has stopped answering");
+    void n12_whoEncryptedInUserspaceGoesOnAndANewNodeTriesTheKernel() throws IOException {
+        var auto = new Charon(settings("left", leftNamespace), Esp.AUTO);
+        assertThat(auto.ensureRunning()).as("started another one").isFalse();
         killLeftDaemon();
-        watched.ensureRunning();
-        assertThat(said).hasSize(2).last().asString().contains("has ended");
+        auto.ensureRunning();
+        assertThat(auto.esp()).isEqualTo(Esp.USERSPACE);
+        auto.stop();
+
+        leftCharon = new Charon(settings("new", leftNamespace), Esp.AUTO);
+        leftCharon.ensureRunning();
+        assertThat(leftCharon.esp())
+                .isEqualTo(KernelIpsecIT.isPossible() ? Esp.KERNEL : Esp.USERSPACE);
     }
 
     @Test
-    void refusesAPrivateKeyThatIsNotOfThePublicOne() throws IOException {
-        left.close();
-        left =
-                new UserspaceIpsec(
-                        leftCharon,
-                        List.of(new OwnIkeKey(LEFT_KEY.publicKey(), RIGHT_KEY.privateKey())));
-
-        assertThatThrownBy(this::connect)
-                .isInstanceOf(IOException.class)
-                .hasMessageContaining("ike.key is not the private half");
-        assertThat(left.observe()).containsExactly(leftToRight().key());
+    void n12_theKernelIsHadOrRefusedWithWhatToDo() throws IOException {
+        var kernel = new Charon(settings("left", leftNamespace), Esp.KERNEL);
+        if (KernelIpsecIT.isPossible()) {
+            assertThat(kernel.ensureRunning()).as("started another one").isTrue();
+            assertThat(kernel.esp()).isEqualTo(Esp.KERNEL);
+        } else {
+            assertThatThrownBy(kernel::ensureRunning)
+                    .hasMessageContaining("esp4 and esp6, or write auto");
+            assertThat(kernel.process()).as("the daemon that carries").isNotNull();
+        }
     }
 
     @Test
-    void saysWhatToInstallWhenThereIsNoDaemon() {
-        var nowhere =
-                new Charon(new CharonSettings(dir.resolve("x"), Path.of("/no/charon"), List.of()));
+    void n12_aDaemonWorksInBatchesWhilePacketsComeInBulk() throws IOException {
+        var batching = new Batching(new Commands(List.of()));
+        var pid = Long.toString(Objects.requireNonNull(leftCharon.process()).pid());
+        batching.count(0, 0, leftCharon::process);
 
-        assertThatThrownBy(nowhere::ensureRunning)
-                .isInstanceOf(IOException.class)
-                .hasMessageContaining("install the package charon-systemd");
-    }
-
-    @Test
-    void saysWhatADaemonThatEndsSaid() {
-        var broken =
-                new Charon(new CharonSettings(dir.resolve("x"), Path.of("/bin/false"), List.of()));
-
-        assertThatThrownBy(broken::ensureRunning)
-                .isInstanceOf(IOException.class)
-                .hasMessageContaining("ended at once");
+        batching.count(2L * Batching.PACKETS_PER_SECOND, 1_000, leftCharon::process);
+        assertThat(leftNamespace.exec("", "chrt", "-ap", pid))
+                .contains("SCHED_BATCH")
+                .doesNotContain("SCHED_OTHER");
+        batching.count(2L * Batching.PACKETS_PER_SECOND + 100, 2_000, leftCharon::process);
+        assertThat(leftNamespace.exec("", "chrt", "-ap", pid)).doesNotContain("SCHED_BATCH");
     }
 }

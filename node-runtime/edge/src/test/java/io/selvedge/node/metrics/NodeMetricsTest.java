@@ -26,7 +26,9 @@ import io.selvedge.node.status.Naming;
 import io.selvedge.node.status.OperationLedger;
 import io.selvedge.node.status.StatusBoard;
 import io.selvedge.node.status.StatusBoard.Gossiped;
+import io.selvedge.node.status.UplinkState;
 import io.selvedge.node.testing.SmallFabric;
+import io.selvedge.paths.DataBudget;
 import io.selvedge.paths.Health;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
@@ -41,6 +43,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalDate;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -152,6 +155,15 @@ class NodeMetricsTest {
 
     /** One dead tunnel among many. */
     private void live() throws IOException {
+        var budget = new DataBudget(1_000, 1);
+        board.leave(
+                List.of(
+                        new UplinkState(
+                                "wwan0",
+                                UplinkState.Use.CARRIES,
+                                null,
+                                budget,
+                                budget.first(new DataBudget.Reading("boot", 0), LocalDate.EPOCH))));
         var paths = new TreeMap<String, PeerPath>();
         var healths = new TreeMap<String, PeerHealth>();
         for (int i = 0; i < TUNNELS; i++) {

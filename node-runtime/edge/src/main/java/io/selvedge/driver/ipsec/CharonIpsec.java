@@ -21,12 +21,11 @@ import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * Tunnels by one strongSwan daemon with ESP in userspace (kernel-libipsec): a TUN device of its
- * own, and routes in a table of its own. Adopts the daemon that runs, and starts it when there is
- * none; closing this leaves the daemon and its tunnels alone. Safe for many threads, which take
- * turns.
+ * Tunnels by one strongSwan daemon, behind a device of its own. Adopts the daemon that runs, and
+ * starts it when there is none; closing this leaves the daemon and its tunnels alone. Safe for many
+ * threads, which take turns.
  */
-public final class UserspaceIpsec implements IpsecBackend, AutoCloseable {
+public final class CharonIpsec implements IpsecBackend, AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
     private static final List<String> EVENTS =
             List.of("ike-updown", "child-updown", "ike-rekey", "child-rekey");
@@ -42,7 +41,7 @@ public final class UserspaceIpsec implements IpsecBackend, AutoCloseable {
 
     private final TreeMap<String, String> idsByKey = new TreeMap<>();
 
-    public UserspaceIpsec(Charon charon, Collection<OwnIkeKey> keys) {
+    public CharonIpsec(Charon charon, Collection<OwnIkeKey> keys) {
         this.charon = charon;
         for (var key : keys) {
             String id = KeyId.of(key.publicKey());
@@ -78,6 +77,7 @@ public final class UserspaceIpsec implements IpsecBackend, AutoCloseable {
 
     @Override
     public SortedSet<String> observe() throws IOException {
+        charon.requireStates();
         ready();
         var observed = new TreeSet<String>();
         for (String id : vici.call("get-keys").texts("keys")) {
@@ -114,6 +114,7 @@ public final class UserspaceIpsec implements IpsecBackend, AutoCloseable {
     @Override
     public void apply(Diff<IpsecResource> diff) throws IOException {
         ready();
+        var esp = charon.esp();
         var refused = new ArrayList<String>();
         for (var planned : diff.add()) {
             if (planned.resource() instanceof IpsecResource.OwnKey key) {
@@ -128,7 +129,7 @@ public final class UserspaceIpsec implements IpsecBackend, AutoCloseable {
                         () ->
                                 vici.call(
                                         "load-conn",
-                                        ConnectionMessage.of(connection, charon.natPort())));
+                                        ConnectionMessage.of(connection, charon.settings(), esp)));
             }
         }
         for (String key : diff.remove()) {
@@ -192,6 +193,11 @@ public final class UserspaceIpsec implements IpsecBackend, AutoCloseable {
             for (var event : listed()) {
                 associations.addAll(AssociationReader.read(event));
             }
+            charon.carried(
+                    associations.stream()
+                            .flatMap(each -> each.children().stream())
+                            .mapToLong(child -> child.packetsIn() + child.packetsOut())
+                            .sum());
         } catch (IOException away) {
             if (charon.process() != null) {
                 throw away;

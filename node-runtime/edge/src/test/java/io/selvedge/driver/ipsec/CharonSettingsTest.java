@@ -8,10 +8,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IkeKey;
 import java.nio.file.Path;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class IpsecBackendsTest {
+class CharonSettingsTest {
     private static final IkeKey KEY =
             IkeKey.ofHex(
                     "3059301306072a8648ce3d020106082a8648ce3d03010703420004373520"
@@ -19,14 +18,10 @@ class IpsecBackendsTest {
                             + "f58b7bb5d69ed6bbe77d7635165cdb507b492b4e486fba08af219c7b6a335a");
 
     @Test
-    void refusesTheKernelInPlainWords() {
-        var charon = new Charon(CharonSettings.connector(Path.of("/run/x"), Path.of("/no/charon")));
-
-        assertThatThrownBy(() -> IpsecBackends.open("kernel", charon, List.of()))
-                .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("write userspace, or auto");
-        assertThatThrownBy(() -> IpsecBackends.open("xfrm", charon, List.of()))
-                .hasMessageContaining("write auto or userspace");
+    void refusesAnUnknownBackendInPlainWords() {
+        assertThat(Esp.named("kernel")).isEqualTo(Esp.KERNEL);
+        assertThatThrownBy(() -> Esp.named("xfrm"))
+                .hasMessageContaining("write auto, kernel or userspace");
     }
 
     @Test

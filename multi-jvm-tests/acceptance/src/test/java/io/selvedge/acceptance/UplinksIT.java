@@ -1,0 +1,320 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.acceptance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.lab.Await;
+import io.selvedge.lab.Exec;
+import io.selvedge.lab.Pinger;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.io.TempDir;
+
+/** An edge with a second uplink that is metered, and one whose network turns to IPv6. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class UplinksIT {
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Path EXAMPLE = LabUnderTest.checkout().resolve("examples/standby");
+    private static final String WIFI = "192.168.1.11";
+    private static final String LTE = "192.168.2.50";
+    private static final long BUDGET = 4_000_000;
+
+    private LabUnderTest fabric;
+
+    @BeforeAll
+    void up() throws IOException {
+        fabric = LabUnderTest.up("uplinks", EXAMPLE);
+        sh(
+                "edge1",
+                """
+                ip link add wwan0 type veth peer name modem netns selv-uplinks-box-office
+                ip address add %s/24 dev wwan0
+                ip link set wwan0 up
+                sysctl -qw net.ipv4.conf.wwan0.rp_filter=1
+                ip route add default via 192.168.2.1 metric 200
+                """
+                        .formatted(LTE));
+        sh("box-office", "ip link set modem master lan up");
+        Files.writeString(
+                files("edge1").resolve("node.conf"),
+                "selvedge.node.uplinks = [{ device = wwan0, cost = 10, budget = %d }, { device = eth0 }]%n"
+                        .formatted(BUDGET),
+                StandardOpenOption.APPEND);
+        restart("edge1");
+        awaitBy("eth0", WIFI);
+    }
+
+    @AfterAll
+    void down() {
+        try (var lab = fabric) {
+            assertThat(lab.clearTextPackets()).isZero();
+        }
+    }
+
+    @Test
+    @Order(1)
+    void o9_anUplinkThatLosesPacketsIsLeftAndReturnedToWithoutAGap() {
+        // What pods say passes, so that whatever is lost is lost by moving.
+        drop("box-home", "udp length < 120 numgen random mod 100 < 25");
+        try (var pinger = talking("edge1", "edge2")) {
+            awaitBy("wwan0", LTE);
+            assertThat(uplink("eth0", "state")).isEqualTo("failing");
+            restart("edge1");
+            awaitBy("wwan0", LTE);
+            pass("box-home");
+            awaitBy("eth0", WIFI);
+            var report = LabUnderTest.stop(pinger);
+            fabric.figure("to another uplink and back: " + report);
+            assertThat(report.lostAt())
+                    .as(report.toString())
+                    .hasSizeLessThanOrEqualTo(2 * PathsIT.UNDER_WAY);
+        }
+    }
+
+    @Test
+    @Order(2)
+    void o9_anUplinkThatDiesIsLeftAndABudgetIsKeptOverARestart() {
+        try (var pinger = talking("edge1", "edge2")) {
+            drop("box-home", "");
+            awaitBy("wwan0", LTE);
+            LabUnderTest.untilAnswered(List.of(pinger), PATIENCE);
+            fabric.figure("an uplink dies: " + LabUnderTest.stop(pinger));
+        }
+        sh("edge1", "ip link set eth0 down");
+        until(
+                "wwan0 is spent",
+                () -> {
+                    sh(
+                            "edge1-a",
+                            "ping -q -i0.002 -s1300 -w1 %s || true"
+                                    .formatted(fabric.lab().podAddress("edge2-a")));
+                    return uplink("wwan0", "state").equals("spent");
+                });
+        until("no tunnel is left", () -> !associations("edge1").contains("ESTABLISHED"));
+        assertThat(Long.parseLong(uplink("wwan0", "usedBytes"))).isGreaterThanOrEqualTo(BUDGET);
+        assertThat(fabric.status("edge1").faults().get("uplinks")).contains("wwan0 is spent");
+
+        restart("edge1");
+        assertThat(uplink("wwan0", "state")).isEqualTo("spent");
+        pass("box-home");
+        sh("edge1", "ip link set eth0 up; ip route add default via 192.168.1.1");
+        awaitBy("eth0", WIFI);
+    }
+
+    @Test
+    @Order(3)
+    void n10_ofTwoFamiliesTheOneIsTakenThatWorksAndIpv6IsEnough(@TempDir Path folder)
+            throws IOException {
+        addIpv6("cloud1", "cloud1", 1);
+        addIpv6("cloud2", "cloud2", 2);
+        addIpv6("office", "edge2", 3);
+        var both =
+                Files.readString(EXAMPLE.resolve("fabric.yaml"))
+                        .replaceAll("(10.99.(\\d).2)", "$1, \"2001:db8:$2::2\"");
+        fabric.lab().applyManifests(Files.writeString(folder.resolve("fabric.yaml"), both));
+        until(
+                "edge2 knows of both",
+                () -> swanctl("edge2", "--list-conns").contains("2001:db8:1:"));
+
+        drop("box-office", "meta nfproto ipv4");
+        awaitAt("2001:db8:1::2[4500]");
+        pass("box-office");
+        awaitAt("10.99.1.2[4500]");
+        sh("edge2", "ip -4 address flush dev eth0");
+        awaitAt("2001:db8:1::2[4500]");
+    }
+
+    @Test
+    @Order(4)
+    void n10_connectorsOfIpv4AreReachedByTheNat64ThatDnsTellsOf() throws IOException {
+        var conf =
+                Files.writeString(
+                        files("edge2").resolve("tayga.conf"),
+                        """
+                        tun-device nat64
+                        ipv4-addr 192.168.255.1
+                        prefix 2001:db8:64::/96
+                        map 192.168.255.2 2001:db8:3::2
+                        """);
+        sh(
+                "box-office",
+                """
+                tayga -c %1$s --mktun
+                ip link set nat64 up
+                ip route add 192.168.255.0/24 dev nat64
+                ip route add 2001:db8:64::/96 dev nat64
+                nft insert rule inet box forward iifname nat64 accept
+                nft insert rule inet box forward oifname nat64 accept
+                setsid tayga -c %1$s --nodetach </dev/null >/dev/null 2>&1 &
+                """
+                        .formatted(conf));
+        var hosts =
+                Files.writeString(
+                        files("edge2").resolve("hosts"), "2001:db8:64::c000:aa ipv4only.arpa\n");
+        Files.writeString(
+                files("edge2").resolve("pod.jvmoptions"), "-Djdk.net.hosts.file=" + hosts);
+        fabric.lab().applyManifests(EXAMPLE.resolve("fabric.yaml"));
+        restart("edge2");
+
+        awaitAt("2001:db8:64::a63:102[4500]");
+    }
+
+    private void addIpv6(String site, String node, int number) {
+        var towards =
+                fabric.run(
+                                "wan",
+                                "sh",
+                                "-c",
+                                "ip -o link | grep -oP '[\\w-]+(?=@.*netns selv-uplinks-box-%s$)'"
+                                        .formatted(site))
+                        .strip();
+        sh(
+                "wan",
+                """
+                sysctl -qw net.ipv6.conf.all.forwarding=1
+                ip address add 2001:db8:f%2$d::1/64 dev %1$s nodad
+                ip route add 2001:db8:%2$d::/64 via 2001:db8:f%2$d::2
+                """
+                        .formatted(towards, number));
+        sh(
+                "box-" + site,
+                """
+                sysctl -qw net.ipv6.conf.all.forwarding=1
+                ip address add 2001:db8:f%1$d::2/64 dev wan nodad
+                ip address add 2001:db8:%1$d::1/64 dev lan nodad
+                ip route add default via 2001:db8:f%1$d::1
+                nft insert rule inet box input meta l4proto ipv6-icmp accept || true
+                """
+                        .formatted(number));
+        sh(
+                node,
+                "ip address add 2001:db8:%1$d::2/64 dev eth0 nodad; ip route add default via 2001:db8:%1$d::1"
+                        .formatted(number));
+    }
+
+    /** Until both tunnels of edge1 come from an address, and from no other. */
+    private void awaitBy(String device, String address) {
+        until(
+                "edge1 goes by " + device,
+                () ->
+                        uplink(device, "state").equals("carries")
+                                && associations("edge1")
+                                        .lines()
+                                        .filter(line -> line.contains("local  'edge1'"))
+                                        .map(line -> line.contains(address + "["))
+                                        .toList()
+                                        .equals(List.of(true, true))
+                                && fabric.lab().notCarrying().isEmpty()
+                                && fabric.status("edge1").isOnItsBestConnector());
+    }
+
+    /** Until edge2 has cloud1 at one place alone, and the largest packets pass. */
+    private void awaitAt(String place) {
+        until(
+                "edge2 has cloud1 at " + place,
+                () ->
+                        associations("edge2")
+                                        .lines()
+                                        .filter(line -> line.contains("remote 'cloud1'"))
+                                        .map(line -> line.endsWith(place))
+                                        .toList()
+                                        .equals(List.of(true))
+                                && fabric.lab().notCarrying().isEmpty());
+        fabric.run(
+                "edge2-a",
+                "ping",
+                "-c1",
+                "-w10",
+                "-s1372",
+                "-Mdo",
+                fabric.lab().podAddress("edge1-a"));
+    }
+
+    private String uplink(String device, String field) {
+        return Optional.ofNullable(fabric.lab().status("edge1")).stream()
+                .flatMap(status ->
+                        status.document().get("uplinks") instanceof List<?> all
+                                ? all.stream()
+                                : Stream.of())
+                .flatMap(each ->
+                        each instanceof Map<?, ?> one && device.equals(one.get("device"))
+                                ? Stream.of(String.valueOf(one.get(field)))
+                                : Stream.of())
+                .findFirst()
+                .orElse("");
+    }
+
+    private Pinger talking(String from, String to) {
+        var pinger = fabric.ping(from, to);
+        LabUnderTest.untilAnswered(List.of(pinger), PATIENCE);
+        return pinger;
+    }
+
+    private void restart(String node) {
+        fabric.lab().process(node).kill();
+        fabric.lab().process(node).start();
+        until(node + " answers", () -> fabric.lab().status(node) != null);
+    }
+
+    private void drop(String box, String packets) {
+        fabric.run(
+                box,
+                "nft",
+                "table inet bad { chain each { type filter hook forward priority -10; %s drop; }; }"
+                        .formatted(packets));
+    }
+
+    private void pass(String box) {
+        fabric.run(box, "nft", "delete table inet bad");
+    }
+
+    private String associations(String node) {
+        return swanctl(node, "--list-sas");
+    }
+
+    private String swanctl(String node, String what) {
+        return fabric.run(
+                node,
+                "swanctl",
+                what,
+                "--uri",
+                "unix://" + files(node).resolve("data/charon/charon.vici"));
+    }
+
+    private Path files(String node) {
+        return fabric.lab().files().resolve("nodes").resolve(node);
+    }
+
+    private void sh(String where, String script) {
+        Exec.must(fabric.lab().netns(where).command(List.of("sh", "-e")), script);
+    }
+
+    private void until(String what, BooleanSupplier holds) {
+        assertThat(Await.until(PATIENCE, holds))
+                .as(() ->
+                        String.join(
+                                "\n",
+                                what,
+                                fabric.lab().snapshot().table(),
+                                associations("edge1"),
+                                associations("edge2")))
+                .isTrue();
+    }
+}

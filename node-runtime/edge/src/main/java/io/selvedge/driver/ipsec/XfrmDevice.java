@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.ipsec;
+
+import io.selvedge.driver.Commands;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+
+/**
+ * The XFRM interface of one IKE daemon, with the states and policies that belong to it: the kernel
+ * keeps those when the daemon is killed. By ip-xfrm(8); blocks.
+ *
+ * @param id its {@code if_id}, by which what is ours is told from others' IPsec
+ */
+record XfrmDevice(Commands host, String name, int id) {
+    /** That of a TUN device of libipsec, so that both ends of a tunnel agree. */
+    private static final int MTU = 1400;
+
+    private static final Path IPV6 = Path.of("/proc/sys/net/ipv6");
+    private static final String WITNESS = "src 192.0.2.1 dst 192.0.2.2";
+    private static final String WITNESS_POLICY = WITNESS + " dir out";
+
+    /** Of AES-128, with its salt (RFC 4106). */
+    private static final int KEY_SIZE = 20;
+
+    private static final Pattern STATE =
+            Pattern.compile("(src \\S+ dst [\\w.:/]+)\\W+(proto esp spi \\S+)");
+    private static final Pattern POLICY = Pattern.compile("(src \\S+ dst [\\w.:/]+)\\W+(dir \\S+)");
+    private static final Pattern MARK =
+            Pattern.compile("\\smark (0x\\p{XDigit}+)/(0x\\p{XDigit}+)");
+
+    /**
+     * Makes it anew, and shows with states between addresses of documentation (RFC 5737, 3849) that
+     * the kernel can do all that tunnels need. These stay, with a policy: see {@link #isIntact}.
+     *
+     * @throws IOException where it cannot; nothing is left then
+     */
+    void make() throws IOException {
+
+        var add =
+                List.of(
+                        "ip", "link", "add", name, "mtu", "" + MTU, "type", "xfrm", "if_id",
+                        "" + id);
+        var added = host.attempt(Map.of(), "", add);
+        if (added.exit() != 0 && !added.stderr().contains("exists")) {
+            throw host.failed(add, added);
+        }
+        remove();
+        host.run("", add.toArray(String[]::new));
+        try {
+            var lines =
+                    new ArrayList<>(
+                            List.of(
+                                    "xfrm policy add %s if_id %d action block"
+                                            .formatted(WITNESS_POLICY, id),
+                                    witness(WITNESS, "0.0.0.0")));
+            if (Files.exists(IPV6)) {
+                lines.add(witness("src 2001:db8::1 dst 2001:db8::2", "::"));
+            }
+            lines.add("link set %s up".formatted(name));
+            batch(lines);
+            requirePolicies();
+        } catch (IOException cannot) {
+            remove();
+            throw cannot;
+        }
+    }
+
+    private String witness(String ends, String nobody) {
+        var key = new byte[KEY_SIZE];
+        new SecureRandom().nextBytes(key);
+        return "xfrm state add %s proto esp spi %d mode tunnel aead rfc4106(gcm(aes)) 0x%s 128 encap espinudp 4500 4500 %s output-mark 1 mask 1 if_id %2$d"
+                .formatted(ends, id, HexFormat.of().formatHex(key), nobody);
+    }
+
+    /** Without them any peer could claim any source. */
+    private void requirePolicies() throws IOException {
+        var said =
+                host.run(
+                        "",
+                        "sysctl",
+                        "-a",
+                        "-r",
+                        "\\.conf\\.(all|%s)\\.disable_policy$".formatted(name));
+        var off = said.lines().filter(line -> !line.endsWith(" 0")).findFirst();
+        if (off.isPresent()) {
+            throw new IOException("the kernel checks no source, for " + off.get());
+        }
+    }
+
+    /**
+     * Whether nobody has flushed the kernel's states or policies, of which a daemon learns nothing.
+     */
+    boolean isIntact() throws IOException {
+        var asked =
+                "xfrm state get %s proto esp spi %d%nxfrm policy get %s if_id %2$d%n"
+                        .formatted(WITNESS, id, WITNESS_POLICY);
+        return host.attempt(Map.of(), asked, List.of("ip", "-batch", "-")).exit() == 0;
+    }
+
+    /** Throws where none can be made, and leaves this one alone. */
+    void tryAnother() throws IOException {
+        var scratch = new XfrmDevice(host, name + "-try", id + 0x100);
+        scratch.make();
+        scratch.remove();
+    }
+
+    /** Takes away whatever there is of it; nothing where the kernel has no XFRM. */
+    void remove() throws IOException {
+        var lines = new ArrayList<String>();
+        for (var policy : ours("xfrm", "policy", "list")) {
+            var which = POLICY.matcher(policy);
+            var mark = MARK.matcher(policy);
+            if (which.find()) {
+                lines.add(
+                        "xfrm policy delete %s %s if_id %d%s"
+                                .formatted(
+                                        which.group(1),
+                                        which.group(2),
+                                        id,
+                                        mark.find()
+                                                ? " mark %s mask %s"
+                                                        .formatted(mark.group(1), mark.group(2))
+                                                : ""));
+            }
+        }
+        for (var state : ours("xfrm", "state", "list", "nokeys")) {
+            var which = STATE.matcher(state);
+            if (which.find()) {
+                lines.add("xfrm state delete %s %s".formatted(which.group(1), which.group(2)));
+            }
+        }
+        if (!ours("-d", "link", "show", "dev", name).isEmpty()) {
+            lines.add("link delete " + name);
+        }
+        if (!lines.isEmpty()) {
+            batch(lines);
+        }
+    }
+
+    private List<String> ours(String... listing) throws IOException {
+        var command = new ArrayList<>(List.of("ip", "-o"));
+        command.addAll(List.of(listing));
+        var marked = Pattern.compile("\\bif_id 0x%x\\b".formatted(id)).asPredicate();
+        return host.attempt(Map.of(), "", command).stdout().lines().filter(marked).toList();
+    }
+
+    private void batch(List<String> lines) throws IOException {
+        host.run(String.join("\n", lines) + "\n", "ip", "-batch", "-");
+    }
+}

@@ -1,0 +1,248 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node;
+
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.Behavior;
+import io.selvedge.driver.Commands;
+import io.selvedge.driver.cni.CniDriver;
+import io.selvedge.driver.ip.IpDriver;
+import io.selvedge.driver.ip.KernelMonitor;
+import io.selvedge.driver.ip.PathRouteDriver;
+import io.selvedge.driver.ip.ProbeNamespace;
+import io.selvedge.driver.nft.BootFilter;
+import io.selvedge.driver.nft.BootFilterDriver;
+import io.selvedge.driver.nft.FloodBrake;
+import io.selvedge.driver.nft.HostRules;
+import io.selvedge.driver.nft.HostRulesDriver;
+import io.selvedge.driver.nft.NftDriver;
+import io.selvedge.driver.nft.Unanswered;
+import io.selvedge.fabric.trust.View;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.Report;
+import io.selvedge.node.core.NodeEffect;
+import io.selvedge.node.core.NodeInput;
+import io.selvedge.node.fabric.FabricActor;
+import io.selvedge.node.health.HealthActor;
+import io.selvedge.node.machine.MachineActor;
+import io.selvedge.node.machine.Part;
+import io.selvedge.node.machine.Reconciler;
+import io.selvedge.node.names.NameKeeper;
+import io.selvedge.node.paths.Alertness;
+import io.selvedge.node.paths.FpingProber;
+import io.selvedge.node.paths.FpingProber.Use;
+import io.selvedge.node.paths.HostTraversal;
+import io.selvedge.node.paths.IkeKnocker;
+import io.selvedge.node.paths.PathKeeper;
+import io.selvedge.node.paths.PathsActor;
+import io.selvedge.node.paths.ProbeCounts;
+import io.selvedge.node.report.ReportsActor;
+import io.selvedge.node.services.ServicesActor;
+import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeSettings;
+import io.selvedge.node.status.ChangeTimes;
+import io.selvedge.node.status.OperationLedger;
+import io.selvedge.node.status.StatusBoard;
+import io.selvedge.node.uplinks.UplinkKeeper;
+import io.selvedge.node.uplinks.UplinksActor;
+import io.selvedge.plan.NodeDefaults;
+import io.selvedge.plan.Plan;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Makes the actors and what they work with: the one place where adapters are chosen. */
+record NodeParts(
+        NodeSettings settings,
+        Identity identity,
+        StatusBoard board,
+        OperationLedger ledger,
+        ReportDesk desk,
+        ClusterStarter cluster,
+        IkeDaemons daemons,
+        @Nullable UplinkKeeper uplinks,
+        KernelMonitor kernel,
+        NameKeeper names,
+        ProbeCounts probes,
+        Alertness alertness)
+        implements NodeGuardian.Family {
+    @Override
+    public Behavior<FabricActor.Command> fabric(Consumer<NodeInput> core) {
+        return FabricActor.create(settings, identity, board, kernel::changes, core, desk::refused);
+    }
+
+    @Override
+    public Behavior<NodeEffect.Reconcile> machine(Consumer<NodeInput> core) {
+        var commands = new Commands(List.of());
+        var defaults = settings.defaults(identity.grant().roles());
+        var ip =
+                new IpDriver(
+                        commands,
+                        NodeDefaults.sysctls(),
+                        defaults.forwarders(),
+                        new ProbeNamespace(commands, settings.probeNamespace()));
+        var nft = new NftDriver(commands, settings.dataDir());
+        var cni =
+                new CniDriver(
+                        settings.cniConfDir(),
+                        settings.cniIpamDir(),
+                        settings.services().cniBinDir());
+        var parts = new ArrayList<Part<?>>();
+        parts.add(Part.closing("routes", ip, Plan::ip));
+        parts.add(Part.closing("filter", nft, Plan::filter));
+        parts.add(
+                Part.opening(
+                        "boot-filter", new BootFilterDriver(settings.dataDir()), BootFilter::of));
+        parts.add(Part.opening("cni", cni, Plan::cni));
+        parts.add(
+                Part.opening(
+                        "hosts", new HostRulesDriver(commands, settings.dataDir()), HostRules::of));
+        Runnable doubt = () -> core.accept(new NodeInput.MachineDoubted());
+        kernel.onChange(doubt);
+        kernel.onForeignRule(alertness::raise);
+        var relay = daemons.relayBackend();
+        parts.add(Part.opening("ipsec", relay, Plan::relay));
+        relay.onReturn(doubt);
+        var direct = daemons.directBackend();
+        if (direct != null) {
+            parts.add(Part.opening("ipsec-direct", direct, Plan::direct));
+            direct.onReturn(doubt);
+        }
+        return MachineActor.create(
+                new Reconciler(
+                        parts, ledger, board.faults(), board.heartbeats(), InstantSource.system()),
+                board,
+                core);
+    }
+
+    @Override
+    public Behavior<PathsActor.Command> paths(Consumer<NodeInput> core) {
+        return PathsActor.create(
+                new PathKeeper.Parts(
+                        daemons.relayBackend(),
+                        daemons.directBackend(),
+                        new PathRouteDriver(new Commands(List.of())),
+                        ledger,
+                        board.flights(),
+                        identity.grant().isConnector() ? core.andThen(brake()) : core,
+                        probers(Use.PATH, alertness),
+                        probers(
+                                Use.CONNECTOR,
+                                new Alertness(() -> System.nanoTime() / 1_000_000, () -> false)),
+                        IkeKnocker::new,
+                        reflected ->
+                                new HostTraversal(settings.stunPort(), reflected, board.faults()),
+                        InstantSource.system()),
+                board,
+                Node.PRESSURE::isHigh);
+    }
+
+    private PathKeeper.Probers probers(Use use, Alertness pace) {
+        return (source, tos, answered) ->
+                new FpingProber(
+                        new Commands(List.of()),
+                        source,
+                        tos,
+                        use,
+                        probes.counting(Use.PATH, answered::accept),
+                        pace);
+    }
+
+    @Override
+    public Behavior<HealthActor.Command> health(Consumer<NodeInput> core) {
+        var host = new Commands(List.of());
+        return HealthActor.create(
+                new HealthActor.Parts(
+                        host,
+                        new ProbeNamespace(host, settings.probeNamespace()).inside(),
+                        (where, source, near, listener) ->
+                                new FpingProber(
+                                        where,
+                                        source,
+                                        0,
+                                        near ? Use.NEAR : Use.HEALTH,
+                                        probes.counting(Use.HEALTH, listener),
+                                        near
+                                                ? new Alertness(
+                                                        () -> System.nanoTime() / 1_000_000,
+                                                        () -> false)
+                                                : alertness),
+                        IkeKnocker::new,
+                        kernel::onForeignRule,
+                        this::onUnanswered,
+                        alertness::raise,
+                        Node.PRESSURE::isHigh,
+                        core.andThen(new ReturningPeers(cluster::reconnect)),
+                        board));
+    }
+
+    @Override
+    public Behavior<ServicesActor.Command> services(Consumer<NodeInput> core) {
+        return ServiceShell.of(settings, kernel, ledger, board, core, names);
+    }
+
+    private static Consumer<NodeInput> brake() {
+        var brake = new FloodBrake(new Commands(List.of()));
+        return input -> {
+            if (input instanceof NodeInput.PathsSeen(var plan, var observed, _)) {
+                brake.look(() -> observed.relayChildren(plan), System.nanoTime() / 1_000_000);
+            }
+        };
+    }
+
+    private void onUnanswered(Runnable listener) {
+        var unanswered = new Unanswered(new Commands(List.of()));
+        unanswered.onSign(listener);
+        kernel.onUsedUp(Unanswered.NAME, unanswered::heard);
+        kernel.onChange(unanswered::watch);
+        unanswered.watch();
+    }
+
+    @Override
+    public Behavior<ReportsActor.Command> reports() {
+        return desk.behavior(settings, identity, board, cluster.reports());
+    }
+
+    @Override
+    public @Nullable Behavior<UplinksActor.RoundOver> uplinks(Consumer<NodeInput> core) {
+        return uplinks == null ? null : UplinksActor.create(uplinks, core);
+    }
+
+    @Override
+    public ChangeTimes changes() {
+        return board.changes();
+    }
+
+    @Override
+    public void unplanned(@Nullable RuntimeException why) {
+        faults().ofPlan(why);
+    }
+
+    @Override
+    public void overlapping(SortedMap<Cidr, Cidr> prefixes) {
+        faults().ofUnderlay(prefixes);
+    }
+
+    private OwnFaults faults() {
+        return new OwnFaults(board.faults());
+    }
+
+    @Override
+    public void decided(View view, Plan plan) {
+        faults().ofAddress(view, plan);
+        board.leave(new StatusBoard.Decided(view, plan));
+    }
+
+    @Override
+    public void report(List<Report> reports) {
+        desk.offer(reports);
+    }
+
+    @Override
+    public void cluster(View view, ActorRef<NodeGuardian.Message> guardian) {
+        cluster.update(view, guardian);
+    }
+}

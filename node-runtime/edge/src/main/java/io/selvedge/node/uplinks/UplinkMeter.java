@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.uplinks;
+
+import io.selvedge.disk.AtomicFile;
+import io.selvedge.file.BoundedFile;
+import io.selvedge.paths.DataBudget;
+import io.selvedge.paths.DataBudget.Reading;
+import io.selvedge.paths.DataBudget.Usage;
+import java.io.IOException;
+import java.net.NetworkInterface;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.DateTimeException;
+import java.time.LocalDate;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Counts what a metered device carries, over restarts and boots. Owned by one thread. */
+final class UplinkMeter {
+    private static final Path COUNTERS = Path.of("/proc/net/dev");
+    private static final Path BOOT = Path.of("/proc/sys/kernel/random/boot_id");
+
+    /** Fields of a device's line, behind its name. */
+    private static final int RECEIVED = 0;
+
+    private static final int SENT = 8;
+
+    /** So often it is written in a month at most; a cut of the power forgets as small a part. */
+    private static final int WRITES = 500;
+
+    private final String device;
+    private final DataBudget budget;
+    private final Path file;
+    private @Nullable Usage usage;
+    private @Nullable Usage written;
+
+    UplinkMeter(String device, DataBudget budget, Path folder) {
+        this.device = device;
+        this.budget = budget;
+        this.file = folder.resolve("used-" + device);
+        usage = written = read(file);
+    }
+
+    private static @Nullable Usage read(Path file) {
+        try {
+            var word = BoundedFile.text(file, 256).strip().split(" ", -1);
+            return word.length == 4
+                    ? new Usage(
+                            LocalDate.parse(word[0]),
+                            Long.parseLong(word[1]),
+                            new Reading(word[2], Long.parseLong(word[3])))
+                    : null;
+        } catch (IOException | DateTimeException | NumberFormatException none) {
+            return null;
+        }
+    }
+
+    /** Null before its device was ever there. */
+    @Nullable Usage usage() {
+        return usage;
+    }
+
+    boolean isSpent() {
+        return usage != null && budget.isSpent(usage);
+    }
+
+    /** Counts also when the disk takes nothing. */
+    void look(LocalDate today) throws IOException {
+        var before = usage;
+        var reading = reading();
+        if (reading == null && before == null) {
+            return;
+        }
+        var now =
+                before == null
+                        ? budget.first(Objects.requireNonNull(reading), today)
+                        : budget.after(
+                                before, Objects.requireNonNullElse(reading, before.last()), today);
+        usage = now;
+        var known = written;
+        if (known == null
+                || !known.since().equals(now.since())
+                || !known.last().life().equals(now.last().life())
+                || budget.isSpent(known) != budget.isSpent(now)
+                || (!budget.isSpent(known)
+                        && now.bytes() - known.bytes() > budget.bytes() / WRITES)) {
+            AtomicFile.write(
+                    file,
+                    "%s %d %s %d%n"
+                            .formatted(
+                                    now.since(),
+                                    now.bytes(),
+                                    now.last().life(),
+                                    now.last().bytes()));
+            written = now;
+        }
+    }
+
+    private @Nullable Reading reading() throws IOException {
+        var link = NetworkInterface.getByName(device);
+        for (var line : Files.readAllLines(COUNTERS)) {
+            if (link != null && line.stripLeading().startsWith(device + ":")) {
+                var field = line.substring(line.indexOf(':') + 1).strip().split(" +", -1);
+                return new Reading(
+                        Files.readString(BOOT).strip() + "/" + link.getIndex(),
+                        Long.parseLong(field[RECEIVED]) + Long.parseLong(field[SENT]));
+            }
+        }
+        return null;
+    }
+}

@@ -1,0 +1,383 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.ipsec;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.selvedge.driver.IpsecBackend;
+import io.selvedge.driver.IpsecBackendContract;
+import io.selvedge.jvici.Message;
+import io.selvedge.jvici.ViciClient;
+import io.selvedge.model.IpAddress;
+import io.selvedge.plan.IpsecResource.Selectors;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The contract with real daemons, a cable between them, and packets through the tunnel. */
+abstract class CharonContract extends IpsecBackendContract {
+    private static final Path BINARY = Path.of("/usr/sbin/charon-systemd");
+    static CharonNamespace leftNamespace;
+    private static CharonNamespace rightNamespace;
+
+    @TempDir Path dir;
+    Charon leftCharon;
+    private Charon rightCharon;
+    private CharonIpsec left;
+    private CharonIpsec right;
+
+    /** Where both ends encrypt. */
+    abstract Esp esp();
+
+    @BeforeAll
+    static void cable() throws IOException {
+        leftNamespace = CharonNamespace.create("left");
+        rightNamespace = CharonNamespace.create("right");
+        CharonNamespace.connect(leftNamespace, rightNamespace);
+        address(leftNamespace, 1);
+        address(rightNamespace, 2);
+    }
+
+    private static void address(CharonNamespace namespace, int number) throws IOException {
+        namespace.ip("address", "add", "10.9.0." + number + "/24", "dev", "wan");
+        namespace.ip("link", "set", "wan", "up");
+        namespace.ip("link", "add", "selvedge0", "type", "bridge");
+        namespace.ip("link", "set", "selvedge0", "up");
+        namespace.ip("address", "add", "10.50." + number + ".1/32", "dev", "selvedge0");
+        namespace.ip("address", "add", "100.71.0." + number + "/32", "dev", "selvedge0");
+    }
+
+    @AfterAll
+    static void unplug() throws IOException {
+        for (var namespace : new CharonNamespace[] {leftNamespace, rightNamespace}) {
+            if (namespace != null) {
+                namespace.close();
+            }
+        }
+    }
+
+    @BeforeEach
+    void start() throws IOException {
+        leftCharon = charon("left", leftNamespace);
+        rightCharon = charon("right", rightNamespace);
+        leftCharon.ensureRunning();
+        rightCharon.ensureRunning();
+        left = new CharonIpsec(leftCharon, List.of(LEFT_KEY));
+        right = new CharonIpsec(rightCharon, List.of(RIGHT_KEY));
+    }
+
+    private Charon charon(String name, CharonNamespace namespace) {
+        return new Charon(settings(name, namespace), esp());
+    }
+
+    CharonSettings settings(String name, CharonNamespace namespace) {
+        return new CharonSettings(dir.resolve(name), BINARY, namespace.prefix());
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        leftCharon.stop();
+        rightCharon.stop();
+        left.close();
+        right.close();
+    }
+
+    @Override
+    protected IpsecBackend left() {
+        return left;
+    }
+
+    @Override
+    protected IpsecBackend right() {
+        return right;
+    }
+
+    @Override
+    protected IpsecBackend leftReopened() throws IOException {
+        left.close();
+        leftCharon = charon("left", leftNamespace);
+        left = new CharonIpsec(leftCharon, List.of(LEFT_KEY));
+        return left;
+    }
+
+    @Override
+    protected void loadForeignConnection(String name) throws IOException {
+        try (var vici = new ViciClient(leftCharon.socket(), Duration.ofSeconds(5))) {
+            var any = Message.builder().put("auth", "pubkey").build();
+            var connection =
+                    Message.builder()
+                            .put("version", "2")
+                            .section("local", any)
+                            .section("remote", any)
+                            .build();
+            vici.call("load-conn", Message.builder().section(name, connection).build());
+        }
+    }
+
+    @Override
+    protected List<String> foreignConnections() throws IOException {
+        try (var vici = new ViciClient(leftCharon.socket(), Duration.ofSeconds(5))) {
+            return vici.call("get-conns").texts("conns");
+        }
+    }
+
+    @Override
+    protected void killLeftDaemon() {
+        var process = Objects.requireNonNull(leftCharon.process());
+        process.destroyForcibly();
+        await().until(() -> !process.isAlive());
+    }
+
+    @Override
+    protected void cut() throws IOException {
+        leftNamespace.exec(
+                """
+                table inet cut {
+                  chain in { type filter hook input priority 0; udp dport { 500, 4500 } drop; }
+                  chain out { type filter hook output priority 0; udp dport { 500, 4500 } drop; }
+                }
+                """,
+                "nft",
+                "-f",
+                "-");
+    }
+
+    @Override
+    protected void heal() throws IOException {
+        leftNamespace.exec("delete table inet cut", "nft", "-f", "-");
+    }
+
+    @Override
+    protected IpAddress rightAddress() {
+        return IpAddress.parse("10.9.0.2");
+    }
+
+    @Test
+    void packetsGoThroughAndAreCounted() throws IOException {
+        connect();
+        route(leftNamespace, "100.71.0.1");
+        route(rightNamespace, "100.71.0.2");
+        leftNamespace.exec("", "ping", "-c", "3", "-i", "0.05", "-I", "100.71.0.1", "10.50.2.1");
+
+        assertThat(left.associations().getFirst().children().getFirst().packetsOut())
+                .isGreaterThanOrEqualTo(3);
+    }
+
+    /** As the paths of a node do. */
+    private static void route(CharonNamespace namespace, String source) throws IOException {
+        for (var prefix : List.of("10.50.0.0/16", "100.71.0.0/16")) {
+            namespace.ip("route", "replace", prefix, "dev", "ipsec0", "src", source);
+        }
+    }
+
+    @Test
+    void n12_whatAnyPeerPassesOnIsTakenAndNothingElseOfIt() throws IOException {
+        var thirdKey = newKey();
+        try (var namespace = CharonNamespace.create("third")) {
+            rightNamespace.ip(
+                    "link",
+                    "add",
+                    "third",
+                    "type",
+                    "veth",
+                    "peer",
+                    "name",
+                    "wan",
+                    "netns",
+                    namespace.name());
+            rightNamespace.ip("address", "add", "10.9.1.2/24", "dev", "third");
+            rightNamespace.ip("link", "set", "third", "up");
+            address(namespace, 3);
+            namespace.ip("address", "flush", "dev", "wan");
+            namespace.ip("address", "add", "10.9.1.3/24", "dev", "wan");
+            namespace.ip("route", "add", "10.9.0.2", "via", "10.9.1.2");
+            var charon = charon("third", namespace);
+            try (var third = new CharonIpsec(charon, List.of(thirdKey))) {
+                var all = cidrs("10.50.0.0/16", "100.71.0.0/16");
+                var lefts = cidrs("10.50.1.0/24", "100.71.0.1/32");
+                var rights = cidrs("10.50.2.0/24", "100.71.0.2/32");
+                var thirds = cidrs("10.50.3.0/24", "100.71.0.3/32");
+                var fromLeft = leftToRight().with(new Selectors(all, rights));
+                var fromThird =
+                        connection(
+                                        "third",
+                                        thirdKey,
+                                        "right",
+                                        RIGHT_KEY.publicKey(),
+                                        true,
+                                        thirds,
+                                        rights)
+                                .with(new Selectors(all, rights));
+                apply(left, LEFT_KEY.publicKey(), fromLeft);
+                apply(third, thirdKey.publicKey(), fromThird);
+                apply(
+                        right,
+                        RIGHT_KEY.publicKey(),
+                        connection(
+                                        "right",
+                                        RIGHT_KEY,
+                                        "left",
+                                        LEFT_KEY.publicKey(),
+                                        false,
+                                        rights,
+                                        lefts)
+                                .with(new Selectors(rights, all)),
+                        connection(
+                                        "right",
+                                        RIGHT_KEY,
+                                        "third",
+                                        thirdKey.publicKey(),
+                                        false,
+                                        rights,
+                                        thirds)
+                                .with(new Selectors(rights, all)));
+                route(leftNamespace, "100.71.0.1");
+                route(rightNamespace, "100.71.0.2");
+                route(namespace, "100.71.0.3");
+                left.initiate(fromLeft);
+                third.initiate(fromThird);
+                untilAsserted(() ->
+                        assertThat(
+                                        arrives(leftNamespace, "10.50.1.1")
+                                                && arrives(namespace, "10.50.3.1"))
+                                .isTrue());
+                assertThat(arrives(leftNamespace, "10.50.3.1"))
+                        .as("another's, without a child for it")
+                        .isFalse();
+
+                left.widen(fromLeft);
+                untilAsserted(() -> assertThat(arrives(leftNamespace, "10.50.9.1")).isTrue());
+                third.widen(fromThird);
+                untilAsserted(() -> assertThat(arrives(namespace, "10.50.9.1")).isTrue());
+                assertThat(arrives(leftNamespace, "10.50.9.1"))
+                        .as("by the older of equal children")
+                        .isTrue();
+                assertThat(arrives(leftNamespace, "10.50.3.1"))
+                        .as("from a peer that has a tunnel of its own")
+                        .isTrue();
+
+                assertThat(answered(namespace, "10.50.9.1"))
+                        .as("the newest takes the packets")
+                        .isTrue();
+                right.terminate(
+                        right.associations().stream()
+                                .filter(each -> each.remoteId().equals("third"))
+                                .findFirst()
+                                .orElseThrow()
+                                .id());
+                assertThat(answered(leftNamespace, "10.50.9.1"))
+                        .as("and then the one before it")
+                        .isTrue();
+            } finally {
+                charon.stop();
+            }
+        }
+    }
+
+    /** Whether the right end takes a packet that claims a source. */
+    private static boolean arrives(CharonNamespace from, String source) throws IOException {
+        var before = echoes();
+        var _ = answered(from, source);
+        return !echoes().equals(before);
+    }
+
+    private static String echoes() throws IOException {
+        return rightNamespace.exec("", "nstat", "-asz", "IcmpInEchos");
+    }
+
+    private static boolean answered(CharonNamespace from, String source) throws IOException {
+        return from.exec(
+                        """
+                        ip address show dev selvedge0 | grep -q ' %1$s/' || ip address add %1$s/32 dev lo
+                        ping -c1 -W1 -I %1$s 10.50.2.1
+                        ip address del %1$s/32 dev lo || true
+                        """
+                                .formatted(source),
+                        "sh")
+                .contains("1 received");
+    }
+
+    @Test
+    void theDaemonKnowsNothingOfThisProcess() throws IOException {
+        var process = Objects.requireNonNull(leftCharon.process());
+        String environment = Files.readString(Path.of("/proc/" + process.pid() + "/environ"));
+
+        assertThat(environment.split("\0", -1))
+                .as("PATH, STRONGSWAN_CONF and the end")
+                .hasSize(3)
+                .anyMatch(variable -> variable.startsWith("STRONGSWAN_CONF="));
+        String stat = Files.readString(Path.of("/proc/" + process.pid() + "/stat"));
+        assertThat(stat)
+                .as("leads its session")
+                .containsPattern("\\) \\S \\d+ \\d+ " + process.pid() + " ");
+        assertThat(leftCharon.ensureRunning()).as("started a second one").isFalse();
+    }
+
+    @Test
+    void saysWhyADaemonWasReplaced() throws IOException {
+        var said = new ArrayList<String>();
+        var watched = new Charon(settings("left", leftNamespace), esp(), null, said::add);
+        watched.ensureRunning();
+        var process = Objects.requireNonNull(leftCharon.process());
+        leftNamespace.exec("", "kill", "-STOP", Long.toString(process.pid()));
+        await().atMost(Duration.ofMinutes(1))
+                .ignoreExceptions() // While it may only be busy.
+                .until(watched::ensureRunning);
+        assertThat(said).singleElement().asString().contains("has stopped answering");
+        killLeftDaemon();
+        watched.ensureRunning();
+        assertThat(said).hasSize(2).last().asString().contains("has ended");
+    }
+
+    @Test
+    void refusesAPrivateKeyThatIsNotOfThePublicOne() throws IOException {
+        left.close();
+        left =
+                new CharonIpsec(
+                        leftCharon,
+                        List.of(new OwnIkeKey(LEFT_KEY.publicKey(), RIGHT_KEY.privateKey())));
+
+        assertThatThrownBy(this::connect)
+                .isInstanceOf(IOException.class)
+                .hasMessageContaining("ike.key is not the private half");
+        assertThat(left.observe()).containsExactly(leftToRight().key());
+    }
+
+    @Test
+    void saysWhatToInstallWhenThereIsNoDaemon() {
+        var nowhere =
+                new Charon(
+                        new CharonSettings(
+                                dir.resolve("x"), Path.of("/no/charon"), leftNamespace.prefix()),
+                        esp());
+
+        assertThatThrownBy(nowhere::ensureRunning)
+                .isInstanceOf(IOException.class)
+                .hasMessageContaining("install the package charon-systemd");
+    }
+
+    @Test
+    void saysWhatADaemonThatEndsSaid() {
+        var broken =
+                new Charon(
+                        new CharonSettings(
+                                dir.resolve("x"), Path.of("/bin/false"), leftNamespace.prefix()),
+                        esp());
+
+        assertThatThrownBy(broken::ensureRunning)
+                .isInstanceOf(IOException.class)
+                .hasMessageContaining("ended at once");
+    }
+}
