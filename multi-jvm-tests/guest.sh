@@ -1,0 +1,32 @@
+# SPDX-License-Identifier: Apache-2.0
+# Copyright the Selvedge authors
+#
+# A Debian 12 for an emulator, with this build in it: for lanes that need what the host's kernel lacks. Its root is $machine.
+: "${JAVA_HOME:?has to name the JDK 25 that the nodes will run on}"
+work=$(mktemp -dp /var/tmp) machine=$work/machine
+trap 'rm -rf "$work"' EXIT
+
+type qemu-system-x86_64 mmdebstrap >/dev/null 2>&1 ||
+  apt-get install -qq -y --no-install-recommends qemu-system-x86 mmdebstrap >/dev/null
+./selvedge version >/dev/null
+mmdebstrap --quiet --variant=minbase --include=linux-image-cloud-amd64,nftables,iptables,iproute2,iputils-ping,fping,procps,socat \
+  --include=charon-systemd,libcharon-extra-plugins,libstrongswan-standard-plugins,containernetworking-plugins bookworm "$machine"
+cp -a target/dist "$machine/opt/selvedge"
+cp -a "$JAVA_HOME/" "$machine/opt/java"
+
+in_guest() { # boots it, and runs the script on its input, of which no line may fail
+  cat - /dev/fd/3 3<&0 <<'END' >"$machine/opt/try"
+export PATH=/usr/sbin:/usr/bin
+set -e
+mount -o remount,exec /run # the lab keeps CNI plugins there
+java() { /opt/java/bin/java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC "$@"; }
+lab() { java -Dselvedge.dist=/opt/selvedge -cp /opt/selvedge/selvedge.jar io.selvedge.cli.Selvedge lab "$@"; }
+on() { ip netns exec "selv-lab-$1" "${@:2}"; }
+END
+  echo 'echo ALL HELD' >>"$machine/opt/try"
+  mkfs.ext4 -qF -d "$machine" "$work/disk" 3G >/dev/null
+  timeout 2700 qemu-system-x86_64 -smp 2 -m 3G -display none -no-reboot -serial stdio -nic none \
+    -kernel "$machine"/boot/vmlinuz-* -initrd "$machine"/boot/initrd.img-* -drive "file=$work/disk,format=raw,if=virtio,cache=unsafe" \
+    -append "root=/dev/vda rw console=ttyS0 loglevel=0 panic=-1 init=/bin/bash -- /opt/try" </dev/null | sed -u '/Kernel panic/,$d' | tee "$work/console"
+  grep -q 'ALL HELD' "$work/console"
+}

@@ -1,0 +1,51 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Copyright the Selvedge authors
+#
+# ESP in the kernel (N12), for hosts whose kernel has none: in an emulated Debian 12, as root, the contract that
+# userspace passes on the host, and then a lab on each of its paths.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+. multi-jvm-tests/guest.sh
+
+junit=$(sed -n 's,.*<junit.version>\(.*\)</junit.version>,\1,p' pom.xml)
+./mvnw -q -B -pl node-runtime/edge -am -DskipTests -Dspotless.check.skip package dependency:copy-dependencies -DoutputDirectory="$machine/opt/tests"
+./mvnw -q -B -N dependency:copy -Dartifact="org.junit.platform:junit-platform-console-standalone:$junit" -DoutputDirectory="$machine/opt/junit"
+rm "$machine"/opt/tests/{jqwik,archunit}*
+cp -a node-runtime/edge/target/test-classes "$machine/opt/"
+cp -a examples/standby "$machine/opt/lab"
+sed -i 's/nat: symmetric/nat: true/' "$machine/opt/lab/lab.yaml"
+
+in_guest <<'END'
+java -cp '/opt/junit/*:/opt/test-classes:/opt/selvedge/lib/*:/opt/tests/*' org.junit.platform.console.ConsoleLauncher execute --disable-banner \
+  --details=summary --fail-if-no-tests -c io.selvedge.driver.ipsec.KernelIpsecIT --select-method=io.selvedge.driver.ipsec.UserspaceIpsecIT#n12_{whoEncryptedInUserspaceGoesOnAndANewNodeTriesTheKernel,theKernelIsHadOrRefusedWithWhatToDo} | tee /tmp/said
+grep -q ' 0 tests failed' /tmp/said && grep -q ' 0 containers skipped' /tmp/said || exit
+
+says() { echo status | socat -t20 - "UNIX-CONNECT:/run/selvedge-lab/lab/nodes/$1/data/node.sock" 2>/dev/null | grep -qE "$2"; }
+talk() { # the path that both edges are to say
+  until says edge1 "\"peer\":\"edge2\",\"state\":\"up\",$1" && says edge2 "\"peer\":\"edge1\",\"state\":\"up\",$1" &&
+    on edge1-a fping -q -M -b1372 10.244.2.2; do sleep 2; done
+  echo "$SECONDS s: pods talk, $1"
+}
+lab up -f /opt/lab --timeout 20m & up=$!
+# An emulator has no time for four JVMs that start: the authority goes first.
+until [ "$(pgrep -fc '^[^ ]*java .*/node.conf$')" = 4 ]; do sleep 2; done
+others=$(pgrep -f '^[^ ]*java .*/nodes/(edge.|cloud2)/node.conf$') && kill -STOP $others
+until grep -q 'connection edge2' /run/selvedge-lab/lab/nodes/cloud1/node.log; do sleep 2; done
+kill -CONT $others; wait $up
+for node in cloud1 cloud2 edge1 edge2; do says $node '"esp":"kernel"'; done
+talk '"path":"direct"'
+lab cut edge1 edge2;  talk '"path":"relay"'
+lab cut cloud1;       talk '"path":"relay","relay":"cloud2"'
+lab heal cloud1; lab cut cloud2; talk '"path":"relay","relay":"cloud1"'
+lab heal cloud2; lab cut edge1 cloud1; lab cut edge2 cloud2
+until says edge1 '"held":\["cloud2"\]' && says edge2 '"held":\["cloud1"\]'; do sleep 2; done
+talk '"path":"relay"'
+lab heal
+sed -i 's/backend = auto/backend = userspace/' /run/selvedge-lab/lab/nodes/edge2/node.conf
+lab kill edge2; lab start edge2
+until says edge2 '"esp":"userspace"'; do sleep 2; done
+talk '"path":"direct"'
+[ -z "$(on edge2 ip xfrm state)" ]
+lab status | grep 'clear-text packets: 0'
+END
