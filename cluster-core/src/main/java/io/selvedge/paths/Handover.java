@@ -11,8 +11,8 @@ import java.util.Map;
 
 /**
  * What a connector does beside others (N7): keeps the children by which they pass packets on, and
- * lets go of a node that says it has left. Its dead tunnel would swallow what another connector can
- * deliver. Owned by one thread.
+ * lets go of a node that says it has left, or shows it. Its dead tunnel would swallow what another
+ * connector can deliver. Owned by one thread.
  */
 final class Handover {
     private final Transits transits = new Transits();
@@ -54,18 +54,29 @@ final class Handover {
             for (var association : observed.with(peer)) {
                 if (!association.wide(plan.ownAddress()).isEmpty()) {
                     boolean left = peer.detours().elsewhere();
-                    long packets = Associations.packetsIn(association);
+                    long packets =
+                            Associations.packetsIn(association)
+                                    + association.transit().stream()
+                                            .mapToLong(Association.Child::packetsIn)
+                                            .sum();
                     var course =
                             courses.getOrDefault(
                                             association.id(), new Course(now, packets, now, false))
                                     .next(packets, !left, now);
                     next.put(association.id(), course);
-                    if (left && (course.vouched() || now - course.heardAt() >= QUIET_MILLIS)) {
+                    boolean quiet = now - course.heardAt() >= QUIET_MILLIS;
+                    if (left && (course.vouched() || quiet)) {
                         actions.add(
                                 TunnelKeeping.terminate(
                                         peer.daemon(),
                                         association,
                                         "its node has left for another connector"));
+                    } else if (quiet && isBegunAnew(association, peer, observed)) {
+                        actions.add(
+                                TunnelKeeping.terminate(
+                                        peer.daemon(),
+                                        association,
+                                        "its node has begun anew, and sends nothing by it"));
                     }
                 }
             }
@@ -74,5 +85,18 @@ final class Handover {
 
         transits.look(others, plan, observed, now);
         transits.widen(others, observed, _ -> true, now, actions);
+    }
+
+    /**
+     * A node that is back holds no second child at first, and its word that it had left may come
+     * late.
+     */
+    private static boolean isBegunAnew(Association former, PeerPlan peer, Observed observed) {
+        return Tunnels.with(peer, observed)
+                .all()
+                .anyMatch(each ->
+                        each.id() > former.id()
+                                && !each.initiator()
+                                && Associations.packetsIn(each) > 0);
     }
 }

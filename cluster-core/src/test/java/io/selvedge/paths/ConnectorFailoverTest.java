@@ -11,6 +11,7 @@ import io.selvedge.plan.Connectors;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
+import io.selvedge.plan.Plan;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,9 +21,12 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ConnectorFailoverTest {
@@ -162,45 +166,8 @@ class ConnectorFailoverTest {
         var held = Fabrics.plan(0, Fabrics.view(records));
         records.add(Fabrics.word(1, new HeldConnectors(List.of(subject(SECOND)))));
         var left = Fabrics.plan(0, Fabrics.view(records));
-        var connection =
-                Objects.requireNonNull(
-                        Objects.requireNonNull(held.peers().get(subject(1))).connection());
-        var wide = Objects.requireNonNull(connection.transit());
-        LongFunction<Observed> seen =
-                packets ->
-                        new Observed(
-                                        List.of(
-                                                new Association(
-                                                        1,
-                                                        connection.name(),
-                                                        "node1",
-                                                        Association.State.ESTABLISHED,
-                                                        false,
-                                                        Fabrics.underlay(0),
-                                                        Fabrics.underlay(1),
-                                                        4500,
-                                                        Duration.ZERO,
-                                                        List.of(
-                                                                new Association.Child(
-                                                                        1,
-                                                                        connection.localSelectors(),
-                                                                        connection
-                                                                                .remoteSelectors(),
-                                                                        "",
-                                                                        "",
-                                                                        packets,
-                                                                        0),
-                                                                new Association.Child(
-                                                                        2,
-                                                                        wide.local(),
-                                                                        wide.remote(),
-                                                                        "",
-                                                                        "",
-                                                                        0,
-                                                                        0)))),
-                                        List.of(),
-                                        new TreeSet<>())
-                                .adoptedBy(held);
+        LongFunction<Observed> seen = packets -> seen(held, fromEdge(held, 1, packets, true));
+
         var logic = new PathLogic(new ProbeLog());
 
         logic.step(held, seen.apply(1), 0);
@@ -217,5 +184,68 @@ class ConnectorFailoverTest {
         assertThat(logic.step(held, nothing, 21_000).routes())
                 .as("or two would pass it to each other for ever")
                 .isEmpty();
+    }
+
+    @Test
+    void n7_whatAnEdgeHeldBeforeACutSwallowsNothingOnceItIsBack() {
+        var plan = Fabrics.plan(0, Fabrics.view(fabric(1)));
+        var logic = new PathLogic(new ProbeLog());
+        var clock = new AtomicLong();
+        var back = fromEdge(plan, 2, 1, false);
+        Function<Observed, List<Long>> ended =
+                observed ->
+                        logic
+                                .step(plan, observed, clock.addAndGet(Handover.QUIET_MILLIS))
+                                .actions()
+                                .stream()
+                                .flatMap(action ->
+                                        action instanceof PathAction.Terminate(_, var id, _, _)
+                                                ? Stream.of(id)
+                                                : Stream.empty())
+                                .toList();
+
+        assertThat(ended.apply(seen(plan, fromEdge(plan, 1, 5, true)))).isEmpty();
+        assertThat(ended.apply(seen(plan, fromEdge(plan, 1, 5, true))))
+                .as("its JVM may restart")
+                .isEmpty();
+        assertThat(ended.apply(seen(plan, fromEdge(plan, 1, 6, true), back)))
+                .as("pods talk by it")
+                .isEmpty();
+        assertThat(ended.apply(seen(plan, fromEdge(plan, 1, 6, true), back))).containsExactly(1L);
+    }
+
+    private static Observed seen(Plan plan, Association... associations) {
+        return new Observed(List.of(associations), List.of(), new TreeSet<>()).adoptedBy(plan);
+    }
+
+    /** As the connector of a plan sees it, with a second child or without. */
+    private static Association fromEdge(Plan plan, long id, long packets, boolean isWide) {
+        var connection =
+                Objects.requireNonNull(
+                        Objects.requireNonNull(plan.peers().get(subject(1))).connection());
+        var wide = Objects.requireNonNull(connection.transit());
+        var children =
+                List.of(
+                        new Association.Child(
+                                2 * id,
+                                connection.localSelectors(),
+                                connection.remoteSelectors(),
+                                "",
+                                "",
+                                isWide ? 1 : packets,
+                                0),
+                        new Association.Child(
+                                2 * id + 1, wide.local(), wide.remote(), "", "", packets, 0));
+        return new Association(
+                id,
+                connection.name(),
+                "node1",
+                Association.State.ESTABLISHED,
+                false,
+                Fabrics.underlay(0),
+                Fabrics.underlay(1),
+                4500,
+                Duration.ZERO,
+                children.subList(0, isWide ? 2 : 1));
     }
 }
