@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the connectors that answer by TCP and not by UDP (N17), and when UDP is back. While one is
@@ -22,6 +23,9 @@ import java.util.TreeSet;
 final class UdpWatch {
     /** Answers by one way that decide for it: those of three seconds. */
     static final int ANSWERS = 6;
+
+    /** They lie so far apart at least: what waited in a stream during a cut is answered at once. */
+    private static final long SPAN_MILLIS = 1_900;
 
     /** A tunnel that can stand does by then. */
     static final long DOUBT_MILLIS = 2_000;
@@ -37,11 +41,16 @@ final class UdpWatch {
     private final SortedSet<Knock> knocks = new TreeSet<>();
     private final Map<Knock, Knock> doors = new HashMap<>();
 
-    private record Answers(int count, long at) {}
+    private record Answers(int count, long since, long at) {}
 
     void answered(Knock knock, long now) {
         if (knocks.contains(knock)) {
-            answers.put(knock, new Answers(count(knock, now) + 1, now));
+            var known = lately(knock, now);
+            answers.put(
+                    knock,
+                    known == null
+                            ? new Answers(1, now, now)
+                            : new Answers(known.count() + 1, known.since(), now));
         }
     }
 
@@ -68,7 +77,7 @@ final class UdpWatch {
             doors.put(door, new Knock(address, peer.detours().tcpPort()));
             if (peer.detours().overUdp() != null) {
                 knocks.addAll(udp);
-                if (udp.stream().anyMatch(each -> count(each, now) < ANSWERS)) {
+                if (udp.stream().anyMatch(each -> !decides(each, now))) {
                     blocked.add(peer.peer());
                 }
             } else if (silent.contains(peer.address())
@@ -78,8 +87,8 @@ final class UdpWatch {
                     knocks.addAll(udp);
                     knocks.add(door);
                 }
-                if (count(door, now) >= ANSWERS
-                        && udp.stream().anyMatch(each -> count(each, now) == 0)) {
+                if (decides(door, now)
+                        && udp.stream().anyMatch(each -> lately(each, now) == null)) {
                     blocked.add(peer.peer());
                 }
             }
@@ -92,15 +101,22 @@ final class UdpWatch {
     /** Of several, each in turn while it is in doubt; then the one that was last. */
     private IpAddress address(PeerPlan peer, List<IpAddress> all, long now) {
         var since = doubted.get(peer.peer());
-        if (since != null && count(new Knock(OverTcp.door(peer), OverTcp.PORT), now) == 0) {
+        if (since != null && lately(new Knock(OverTcp.door(peer), OverTcp.PORT), now) == null) {
             turns.put(peer.peer(), (now - since) / TURN_MILLIS);
         }
         return all.get(Math.floorMod(turns.getOrDefault(peer.peer(), 0L), all.size()));
     }
 
-    private int count(Knock knock, long now) {
+    private @Nullable Answers lately(Knock knock, long now) {
         var known = answers.get(knock);
-        return known == null || now - known.at() > GAP_MILLIS ? 0 : known.count();
+        return known == null || now - known.at() > GAP_MILLIS ? null : known;
+    }
+
+    private boolean decides(Knock knock, long now) {
+        var known = lately(knock, now);
+        return known != null
+                && known.count() >= ANSWERS
+                && known.at() - known.since() >= SPAN_MILLIS;
     }
 
     SortedSet<Knock> knocks() {

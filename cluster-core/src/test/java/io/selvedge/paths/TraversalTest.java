@@ -194,6 +194,24 @@ class TraversalTest {
         assertThat(knocked(byTcp, 40_000, _ -> true).blocked()).isEmpty();
     }
 
+    @Test
+    void n17_knocksThatWaitedInAStreamDuringACutSayNothingOfUdp() {
+        var shapes =
+                List.of(
+                        new NodeShape(1, "site1", Attachment.NATED),
+                        new NodeShape(2, "site2", Attachment.NATED));
+        var plan =
+                Fabrics.plan(
+                        1, Fabrics.view(Fabrics.withConnector(2, Fabrics.of(shapes, Map.of()))));
+        var door = new Knock(OverTcp.door(peer(plan, 0)), OverTcp.PORT);
+        var _ = knocked(plan, 0, _ -> false);
+
+        IntStream.range(0, 2 * UdpWatch.ANSWERS).forEach(_ -> logic.answered(door, 9_500));
+
+        var nothing = new Observed(List.of(), List.of(), new TreeSet<>());
+        assertThat(logic.step(plan, nothing, 9_600).blocked()).isEmpty();
+    }
+
     /** The last step of ten seconds without any tunnel. */
     private Steps knocked(Plan plan, long from, Predicate<Knock> answers) {
         var nothing = new Observed(List.of(), List.of(), new TreeSet<>());
