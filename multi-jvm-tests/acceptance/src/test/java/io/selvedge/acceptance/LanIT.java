@@ -91,6 +91,10 @@ class LanIT {
         assertThat(Pinger.stop(pings))
                 .allSatisfy(report -> assertThat(report.lost()).isEqualTo(report.sent()));
         assertThat(peersOf("edge5")).as("who has a tunnel to a revoked node").isEmpty();
+        assertThat(selvedge("diff", "--delete", "community/line-1"))
+                .as("it has nothing left to lose")
+                .contains("edge1")
+                .doesNotContain("edge5");
 
         assertThat(selvedge("lab", "remove", "edge5")).contains("edge5 is gone");
         fabric.look();
@@ -161,7 +165,7 @@ class LanIT {
         MOVES.keySet().forEach(edge -> fabric.lab().process(edge).start());
         long started = System.nanoTime();
         assertThat(Await.until(PROMISED, LanIT::bothAnswer)).isTrue();
-        assertThat(Await.until(Duration.ofSeconds(3), LanIT::met))
+        assertThat(Await.within(Duration.ofSeconds(3), LanIT::met))
                 .as("met while no announcement passes")
                 .isFalse();
 

@@ -146,14 +146,20 @@ public record Draft(
     /** What the change would do; a {@link CommandException} when it is refused. */
     public Forecast forecast() throws IOException {
         var wanted = wanted().intent();
-        var ground = place.ground();
+        var registered = place.registered();
+        var ground = place.ground(registered);
         if (!wanted.fabric().cluster().equals(ground.cluster())) {
             throw new CommandException(
                     ExitCode.REFUSED,
                     "the Fabric would be named %s, but this authority publishes for %s: name it so again"
                             .formatted(wanted.fabric().cluster(), ground.cluster()));
         }
-        return WhatIf.of(ground, intent(now), wanted, place.node()::defaults);
+        var before = intent(now);
+        return WhatIf.of(
+                ground,
+                before == null ? null : registered.without(before),
+                registered.without(wanted),
+                place.node()::defaults);
     }
 
     private static @Nullable Intent intent(IntentReading reading) {

@@ -81,8 +81,12 @@ public record ManifestsPlace(NodeSettings node, AuthorityFolders folders, Path k
         return node.socket();
     }
 
+    RegistrationsFolder.Reading registered() throws IOException {
+        return new RegistrationsFolder(folders.registrations()).read();
+    }
+
     /** The fabric as the node keeps it on disk. */
-    Ground ground() throws IOException {
+    Ground ground(RegistrationsFolder.Reading registered) throws IOException {
         var identity = Identity.load(node.enrolment());
         var held = new ArrayList<>(identity.records());
         var records = node.dataDir().resolve("records");
@@ -94,6 +98,6 @@ public record ManifestsPlace(NodeSettings node, AuthorityFolders folders, Path k
                 identity.root(),
                 RecordKeyFile.read(key).key(),
                 held,
-                new RegistrationsFolder(folders.registrations()).read().byNode());
+                registered.byNode());
     }
 }
