@@ -94,6 +94,6 @@ class AgentsFollowIT {
     private static void awaitRoute(LabUnderTest fabric, String connector) {
         var hop = connector.equals("cloud1") ? "via 10.244.0.0 " : "via 10.244.3.0 ";
         Supplier<String> routes = () -> fabric.run("cloud2", "ip", "route", "show", "table", "223");
-        assertThat(Await.until(SOON, () -> routes.get().contains(hop))).as(routes).isTrue();
+        assertThat(Await.within(SOON, () -> routes.get().contains(hop))).as(routes).isTrue();
     }
 }

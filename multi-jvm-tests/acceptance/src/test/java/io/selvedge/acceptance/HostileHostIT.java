@@ -105,7 +105,7 @@ class HostileHostIT {
         for (var name : List.of("charon", "direct")) {
             var frozen = fabric.daemon("edge1", name);
             heals(name + " frozen", "kill -STOP " + frozen.pid());
-            assertThat(Await.until(HEALED, () -> !frozen.isAlive())).as("%s ended", name).isTrue();
+            assertThat(Await.within(HEALED, () -> !frozen.isAlive())).as("%s ended", name).isTrue();
         }
     }
 

@@ -210,7 +210,7 @@ final class LabUnderTest implements AutoCloseable {
         while (System.nanoTime() - start < patience.toNanos()) {
             long now = System.nanoTime();
             var sent = pingers.stream().map(Pinger::highest).toList();
-            if (!Await.until(Duration.ofSeconds(1), () -> anyAnswered(pingers, sent))) {
+            if (!Await.within(Duration.ofSeconds(1), () -> anyAnswered(pingers, sent))) {
                 return Duration.ofNanos(now - start);
             }
         }

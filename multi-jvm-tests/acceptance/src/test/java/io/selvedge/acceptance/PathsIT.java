@@ -14,8 +14,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -43,10 +45,11 @@ class PathsIT {
     private static final Duration FORGIVEN = Duration.ofSeconds(7);
 
     /**
-     * Pings that a planned change may cost: one that meets a child which only its sender has yet.
-     * The bench counts them.
+     * Pings that a planned change may cost: a connector sends by a new child while the edge still
+     * works on the answer that brings it, on a crowded machine for a fifth of a second. The bench
+     * counts them on a quiet one.
      */
-    static final int UNDER_WAY = 1;
+    static final int UNDER_WAY = 4;
 
     private static final Path EXAMPLE = LabUnderTest.checkout().resolve("examples/paths");
 
@@ -124,7 +127,7 @@ class PathsIT {
             outage.begin(fabric.lab(), first);
             try {
                 assertThat(
-                                Await.until(
+                                Await.within(
                                         SOON,
                                         () ->
                                                 carrier("edge1").equals(other)
@@ -288,16 +291,23 @@ class PathsIT {
 
     /** All carry, and every edge has said where it is to be sought. */
     private void awaitCalm() {
-        assertThat(
-                        Await.until(
-                                PATIENCE,
-                                () ->
-                                        fabric.lab().notCarrying().isEmpty()
-                                                && Stream.of("edge1", "edge3")
-                                                        .allMatch(edge ->
-                                                                fabric.status(edge)
-                                                                        .isOnItsBestConnector())))
-                .as(() -> fabric.lab().snapshot().table())
+        var lately = new LinkedHashSet<String>();
+        BooleanSupplier calm =
+                () -> {
+                    var why = new TreeMap<>(fabric.lab().notCarrying());
+                    for (var edge : List.of("edge1", "edge3")) {
+                        if (!why.containsKey(edge) && !fabric.status(edge).isOnItsBestConnector()) {
+                            why.put(
+                                    edge,
+                                    "connectors "
+                                            + fabric.status(edge).document().get("connectors"));
+                        }
+                    }
+                    why.forEach((node, reason) -> lately.addLast(node + ": " + reason));
+                    return why.isEmpty();
+                };
+        assertThat(Await.until(PATIENCE, calm))
+                .as(() -> "last first: " + lately.reversed().stream().limit(8).toList())
                 .isTrue();
     }
 
