@@ -62,6 +62,8 @@
           <systemPropertyVariables>
             <!-- Nodes run from the staged jars; without that folder, from the class path. -->
             <selvedge.dist>${maven.multiModuleProjectDirectory}/target/dist</selvedge.dist>
+            <!-- What is awaited takes as much longer as other laboratories take of the machine. -->
+            <selvedge.lab.stretch>3</selvedge.lab.stretch>
           </systemPropertyVariables>
           <!-- What starts several nodes waits a lot, as laboratories do; simulated worlds never do. -->
           <dependenciesToScan>
@@ -91,6 +93,40 @@
         <dependency><groupId>io.selvedge</groupId><artifactId>simulator</artifactId><type>test-jar</type><scope>test</scope></dependency>
         <dependency><groupId>io.selvedge</groupId><artifactId>postgres</artifactId><scope>test</scope></dependency>
       </dependencies>
+    </profile>
+    <profile>
+      <!-- ./selvedge mutations [REGEX] -->
+      <id>mutations</id>
+      <properties><mutations>.*</mutations></properties>
+      <dependencies>
+        <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId><scope>test</scope></dependency>
+        <dependency><groupId>com.typesafe.akka</groupId><artifactId>akka-actor-testkit-typed_2.13</artifactId><scope>test</scope></dependency>
+      </dependencies>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>mutations</id>
+                <phase>process-test-classes</phase>
+                <goals><goal>exec</goal></goals>
+                <configuration>
+                  <executable>${java.home}/bin/java</executable>
+                  <classpathScope>test</classpathScope>
+                  <arguments>
+                    <argument>-cp</argument>
+                    <classpath/>
+                    <argument>io.selvedge.mutation.Mutations</argument>
+                    <argument>${mutations}</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
   </profiles>
 </project>

@@ -41,36 +41,6 @@
 
   <profiles>
     <profile>
-      <!-- ./selvedge mutations [REGEX] -->
-      <id>mutations</id>
-      <properties><mutations>.*</mutations></properties>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>exec-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>mutations</id>
-                <phase>process-test-classes</phase>
-                <goals><goal>exec</goal></goals>
-                <configuration>
-                  <executable>${java.home}/bin/java</executable>
-                  <classpathScope>test</classpathScope>
-                  <arguments>
-                    <argument>-cp</argument>
-                    <classpath/>
-                    <argument>io.selvedge.mutation.Mutations</argument>
-                    <argument>${mutations}</argument>
-                  </arguments>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <profile>
       <!-- What tests share with other modules' tests; a build without tests has none of it. -->
       <id>shared-tests</id>
       <activation><property><name>!maven.test.skip</name></property></activation>

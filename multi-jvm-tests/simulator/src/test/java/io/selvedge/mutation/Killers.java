@@ -13,7 +13,10 @@ import org.junit.platform.launcher.TestIdentifier;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 
-/** Runs the tests of the core, the quick ones first, until one fails. */
+/**
+ * Runs the test class that it is given, or those of the core, the quick ones first, until one
+ * fails.
+ */
 public final class Killers {
     static final int ALL_PASSED = 0;
     static final int CAUGHT = 3;
@@ -22,6 +25,10 @@ public final class Killers {
     private Killers() {}
 
     public static void main(String[] arguments) {
+        if (!arguments[0].isEmpty()) {
+            run(LauncherDiscoveryRequestBuilder.request().selectors(selectClass(arguments[0])));
+            System.exit(ALL_PASSED);
+        }
         run(
                 LauncherDiscoveryRequestBuilder.request()
                         .selectors(

@@ -8,14 +8,16 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One change of one source that breaks a law.
  *
  * @param file from the project's folder
  * @param from text that stands once in the file
+ * @param test the source of the one test that has to catch it; null for any of the core's
  */
-record Mutant(String name, String breaks, Path file, String from, String to) {
+record Mutant(String name, String breaks, Path file, String from, String to, @Nullable Path test) {
     private static final Pattern BLOCK = Pattern.compile("(?m)^## ");
 
     /** Reads a list: see the head of {@code mutants.txt} for its form. */
@@ -33,13 +35,16 @@ record Mutant(String name, String breaks, Path file, String from, String to) {
         var lines = block.lines().toList();
         var from = new ArrayList<String>();
         var to = new ArrayList<String>();
+        Path test = null;
         for (var line : lines.subList(3, lines.size())) {
-            if (line.startsWith("-")) {
+            if (line.startsWith("?")) {
+                test = Path.of(line.substring(1).strip());
+            } else if (line.startsWith("-")) {
                 from.add(line.substring(1));
             } else if (line.startsWith("+")) {
                 to.add(line.substring(1));
             } else if (!line.isBlank()) {
-                throw new IllegalArgumentException("neither - nor +: " + line);
+                throw new IllegalArgumentException("none of ?, - and +: " + line);
             }
         }
         return new Mutant(
@@ -47,7 +52,8 @@ record Mutant(String name, String breaks, Path file, String from, String to) {
                 lines.get(1).strip(),
                 Path.of(lines.get(2).strip()),
                 String.join("\n", from),
-                String.join("\n", to));
+                String.join("\n", to),
+                test);
     }
 
     /** The source with the change in it. */

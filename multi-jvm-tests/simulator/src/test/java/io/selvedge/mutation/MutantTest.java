@@ -19,6 +19,9 @@ class MutantTest {
         assertThat(mutants).hasSizeGreaterThanOrEqualTo(50);
         for (var mutant : mutants) {
             assertThat(mutant.source(PROJECT)).contains(mutant.to());
+            if (mutant.test() != null) {
+                assertThat(PROJECT.resolve(mutant.test())).exists();
+            }
         }
     }
 }

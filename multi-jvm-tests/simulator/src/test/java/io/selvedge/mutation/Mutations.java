@@ -6,8 +6,8 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
@@ -15,8 +15,8 @@ import javax.tools.ToolProvider;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compiles each mutant alone, lets the tests of the core run on it in a JVM of its own, and tells
- * who caught it. Run by {@code ./selvedge mutations [REGEX]}; ends with 1 when one survives.
+ * Compiles each mutant alone, lets its test or those of the core run on it in a JVM of its own, and
+ * tells who caught it. Run by {@code ./selvedge mutations [REGEX]}; ends with 1 when one survives.
  */
 public final class Mutations {
     static final Path LIST =
@@ -35,37 +35,29 @@ public final class Mutations {
     private record Fate(String by, long seconds) {}
 
     public static void main(String[] arguments) throws IOException, InterruptedException {
-        var project = Path.of(System.getProperty("selvedge.project", "../..")).toRealPath();
+        var project = Path.of("../..").toRealPath();
         var wanted = Pattern.compile(arguments.length == 0 ? "" : arguments[0]);
-        var core = project.resolve("cluster-core/target");
-        var classpath =
-                String.join(
-                        File.pathSeparator,
-                        core.resolve("classes").toString(),
-                        core.resolve("test-classes").toString(),
-                        System.getProperty(
-                                "selvedge.classpath", System.getProperty("java.class.path")));
-        var mutations = new Mutations(project, classpath);
-        var failing = mutations.run(null).by();
-        if (!failing.isEmpty()) {
-            System.out.println(
-                    "this fails without a mutant, and would catch each; mend it first: " + failing);
-            System.exit(1);
-        }
-        var survivors = new ArrayList<Mutant>();
-        int all = 0;
-        for (var mutant : Mutant.read(project.resolve(LIST))) {
-            if (wanted.matcher(mutant.name()).find()) {
-                var fate = mutations.run(mutant);
-                print(mutant, fate);
-                all++;
-                if (fate.by().isEmpty()) {
-                    survivors.add(mutant);
-                }
+        var mutations = new Mutations(project, System.getProperty("java.class.path"));
+        var mutants =
+                Mutant.read(project.resolve(LIST)).stream()
+                        .filter(mutant -> wanted.matcher(mutant.name()).find())
+                        .toList();
+        var sound = new HashSet<@Nullable Path>();
+        int caught = 0;
+        for (var mutant : mutants) {
+            var failing = sound.add(mutant.test()) ? mutations.run(null, mutant.test()).by() : "";
+            if (!failing.isEmpty()) {
+                System.out.println(
+                        "this fails without a mutant, and would catch each; mend it first: "
+                                + failing);
+                System.exit(1);
             }
+            var fate = mutations.run(mutant, mutant.test());
+            print(mutant, fate);
+            caught += fate.by().isEmpty() ? 0 : 1;
         }
-        System.out.printf("%d of %d mutants caught%n", all - survivors.size(), all);
-        System.exit(survivors.isEmpty() ? 0 : 1);
+        System.out.printf("%d of %d mutants caught%n", caught, mutants.size());
+        System.exit(caught == mutants.size() ? 0 : 1);
     }
 
     private static void print(Mutant mutant, Fate fate) {
@@ -75,14 +67,15 @@ public final class Mutations {
     }
 
     /** Null runs the tests on the code as it is. */
-    private Fate run(@Nullable Mutant mutant) throws IOException, InterruptedException {
+    private Fate run(@Nullable Mutant mutant, @Nullable Path test)
+            throws IOException, InterruptedException {
         long start = System.nanoTime();
         var folder = Files.createTempDirectory("mutant");
         try {
             if (mutant != null) {
                 compile(mutant, folder);
             }
-            var by = caughtBy(folder);
+            var by = caughtBy(folder, test);
             return new Fate(by, TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start));
         } finally {
             delete(folder);
@@ -114,18 +107,24 @@ public final class Mutations {
     }
 
     /** The first test that fails; a run that never ends is caught too. */
-    private String caughtBy(Path folder) throws IOException, InterruptedException {
+    private String caughtBy(Path folder, @Nullable Path test)
+            throws IOException, InterruptedException {
         var said = folder.resolve("said");
+        var place =
+                test == null
+                        ? List.of("multi-jvm-tests/simulator", "")
+                        : List.of(test.toString().split("/src/test/java/", 2));
         var command =
                 List.of(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:+UseSerialGC",
                         "-cp",
                         folder.resolve("classes") + File.pathSeparator + classpath,
-                        Killers.class.getName());
+                        Killers.class.getName(),
+                        place.getLast().replace(".java", "").replace('/', '.'));
         var process =
                 new ProcessBuilder(command)
-                        .directory(project.resolve("multi-jvm-tests/simulator").toFile())
+                        .directory(project.resolve(place.getFirst()).toFile())
                         .redirectErrorStream(true)
                         .redirectOutput(said.toFile())
                         .start();
