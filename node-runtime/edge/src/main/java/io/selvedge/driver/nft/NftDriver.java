@@ -36,6 +36,9 @@ public final class NftDriver implements Driver<FilterResource>, Drops {
     private final Commands commands;
     private final NftSeal seal;
 
+    /** What a difference that comes next was found from: to list thousands takes half a second. */
+    private @Nullable NftTable observed;
+
     public NftDriver(Commands commands, Path stateFolder) {
         this.commands = commands;
         this.seal = new NftSeal(stateFolder);
@@ -50,6 +53,7 @@ public final class NftDriver implements Driver<FilterResource>, Drops {
     public SortedSet<String> observe() throws IOException {
         var keys = new TreeSet<String>();
         var listed = list();
+        observed = listed.orElse(null);
         if (listed.isPresent()) {
             var table = listed.get();
             table.cover().planned().forEach(each -> keys.add(each.key()));
@@ -66,13 +70,17 @@ public final class NftDriver implements Driver<FilterResource>, Drops {
         if (diff.isEmpty()) {
             return;
         }
-        var table = list();
+        var skeleton = skeleton(diff);
+        boolean losesSkeleton = diff.remove().stream().anyMatch(key -> key.startsWith("skeleton "));
+        var table =
+                observed == null || skeleton != null || losesSkeleton
+                        ? list()
+                        : Optional.of(observed);
+        observed = null;
         var planned = new TreeSet<Element>();
         table.ifPresent(each -> planned.addAll(each.cover().planned()));
         diff.remove().stream().flatMap(Element::parse).forEach(planned::remove);
         diff.add().stream().flatMap(each -> Element.of(each.resource())).forEach(planned::add);
-        var skeleton = skeleton(diff);
-        boolean losesSkeleton = diff.remove().stream().anyMatch(key -> key.startsWith("skeleton "));
         if (skeleton != null || losesSkeleton) {
             replace(table, skeleton, planned);
         } else if (table.isPresent() && table.get().isComplete()) {

@@ -6,12 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.Driver;
 import io.selvedge.node.testing.NetworkNamespace;
+import io.selvedge.plan.Diff;
 import io.selvedge.plan.FilterResource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -72,6 +74,23 @@ class NftDriverNetnsIT extends NftContract {
         reconcile(first());
         nft(command);
         assertThat(towards(first()).isEmpty()).isFalse();
+        reconcile(first());
+        assertStanding(first());
+    }
+
+    @Test
+    void aChangeRestsOnWhatWasObservedAndLeavesWhatCameSinceToTheNextPass() throws IOException {
+        reconcile(first());
+        var driver = opened();
+        var elements = new TreeSet<>(driver.observe());
+        var skeleton = elements.stream().filter(key -> key.startsWith("skeleton")).toList();
+        skeleton.forEach(elements::remove);
+
+        nft("add element inet selvedge pairs4 { 1.1.1.1 . 2.2.2.2 }");
+
+        driver.apply(new Diff<>(elements, List.of()));
+
+        assertThat(driver.observe()).hasSize(2).containsAll(skeleton);
         reconcile(first());
         assertStanding(first());
     }
