@@ -20,14 +20,18 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Calls back in a thread of its own when a folder changed and has come to rest, and once at the
- * start. Looks every second, and at once where the system reports changes; the folder may vanish
- * and come back, as another folder too. A call may come although nothing changed.
+ * start. Looks every second, at thousands of files more rarely, and at once where the system
+ * reports changes; the folder may vanish and come back, as another folder too. A call may come
+ * although nothing changed.
  */
 public final class FolderWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FolderWatch.class);
     private static final Duration POLL = Duration.ofSeconds(1);
     private static final Duration REST = Duration.ofMillis(100);
     private static final int RESTLESS_MAX = 20;
+
+    /** What a file adds to the time between two looks, where changes are reported. */
+    private static final Duration PER_FILE = Duration.ofMillis(5);
 
     private final Path folder;
     private final Predicate<String> wanted;
@@ -83,7 +87,10 @@ public final class FolderWatch implements AutoCloseable {
                     told = now;
                     recheck = now != null && now.changedWithin(POLL, Instant.now());
                 }
-                awaitChange();
+                awaitChange(
+                        now == null || key == null || recheck || !now.equals(told)
+                                ? POLL
+                                : POLL.plus(PER_FILE.multipliedBy(now.files().size())));
             }
         } catch (InterruptedException asked) {
             LOG.atWarn().addKeyValue("folder", folder).log("watch interrupted");
@@ -152,8 +159,8 @@ public final class FolderWatch implements AutoCloseable {
         }
     }
 
-    private void awaitChange() throws InterruptedException {
-        long deadline = System.nanoTime() + POLL.toNanos();
+    private void awaitChange(Duration patience) throws InterruptedException {
+        long deadline = System.nanoTime() + patience.toNanos();
         long step = TimeUnit.MILLISECONDS.toNanos(100);
         while (System.nanoTime() < deadline && !closed()) {
             if (events == null) {
