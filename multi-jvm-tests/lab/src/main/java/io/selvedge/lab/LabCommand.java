@@ -102,8 +102,8 @@ public final class LabCommand extends CommandGroup {
             progress.show(lab.snapshot().table());
             if (!carries) {
                 throw new LabException(
-                        "not all nodes carry after %d s; the lab stays up to look at%n%s"
-                                .formatted(patience.toSeconds(), LabBuilder.logs(lab)));
+                        "%s%nnot all nodes carry after %d s. The lab stays up, and on a busy machine may get there yet: selvedge doctor"
+                                .formatted(LabBuilder.logs(lab), patience.toSeconds()));
             }
             return done(
                     "packets pass between all pods that may talk",

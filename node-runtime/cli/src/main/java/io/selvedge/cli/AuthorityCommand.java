@@ -54,7 +54,9 @@ final class AuthorityCommand extends CommandGroup {
                         .formatted(file, rows, place.journal(), place.cluster()),
                 secrets(passphrase != null, place.secrets().areWhole()),
                 "keep it where this machine's end does not reach it",
-                "to bring it back: selvedge authority import " + file);
+                "to bring it back: selvedge authority import "
+                        + (passphrase == null ? "" : "--with-key --passphrase-file FILE ")
+                        + file);
         return 0;
     }
 

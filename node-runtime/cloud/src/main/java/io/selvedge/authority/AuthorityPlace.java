@@ -95,8 +95,12 @@ public record AuthorityPlace(
                         requireKey(file, head.authority());
                         if (Files.notExists(key)) {
                             throw new IOException(
-                                    "%s is missing, and without it no authority comes back: import a backup that was taken --with-key, or put the authority's key there first"
-                                            .formatted(key));
+                                    "%s is missing, and without it no authority comes back: %s, or put the authority's key there first"
+                                            .formatted(
+                                                    key,
+                                                    head.key() == null
+                                                            ? "import a backup that was taken --with-key"
+                                                            : "this backup has it, so add --with-key"));
                         }
                         return fillAbove(backup);
                     }
