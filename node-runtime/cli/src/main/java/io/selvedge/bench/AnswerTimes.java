@@ -3,10 +3,13 @@
 package io.selvedge.bench;
 
 import io.selvedge.bench.Figure.Unit;
+import io.selvedge.lab.Await;
 import io.selvedge.lab.Exec;
 import io.selvedge.lab.Interruptible;
+import io.selvedge.lab.LabException;
 import io.selvedge.lab.Progress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -19,6 +22,9 @@ import java.util.List;
 record AnswerTimes(Path manifests, Progress progress) implements Benchmark {
     private static final String LAB = "bench";
     private static final int TIMES = 15;
+
+    /** Five JVMs that have just started keep two processors busy. */
+    private static final Duration SETTLING = Duration.ofSeconds(30);
 
     private static final List<List<String>> QUESTIONS =
             List.of(
@@ -39,15 +45,29 @@ record AnswerTimes(Path manifests, Progress progress) implements Benchmark {
     public List<Figure> measure(Checkout build) {
         try {
             build.selvedge("lab", "--lab", LAB, "up", "-f", manifests.toString());
+            if (!Await.until(Duration.ofMinutes(2), () -> answers(build))) {
+                throw new LabException("the edges cannot be asked");
+            }
+            Await.pass(SETTLING);
             progress.print("the lab has converged, and is asked");
             var rounds = new ArrayList<List<Figure>>();
-            for (int i = 0; i <= TIMES; i++) {
+            for (int i = 0; i < TIMES; i++) {
                 rounds.add(ask(build));
             }
-            rounds.removeFirst(); // What is asked first is read from disk.
+
             return new Series(build.name(), rounds).medians();
         } finally {
             Interruptible.tidy(() -> build.selvedge("lab", "--lab", LAB, "down"));
+        }
+    }
+
+    /** Edges begin their cluster plane after their tunnels. */
+    private static boolean answers(Checkout build) {
+        try {
+            var _ = ask(build);
+            return true;
+        } catch (LabException notYet) {
+            return false;
         }
     }
 
