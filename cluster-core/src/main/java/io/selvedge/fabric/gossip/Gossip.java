@@ -169,7 +169,7 @@ public final class Gossip {
             GossipSettings settings) {
         this.records = records;
         this.reader = reader;
-        this.neighbourhood = new Neighbourhood(records, settings);
+        this.neighbourhood = new Neighbourhood(records, kept, settings);
         this.refused = new RefusedRecords(settings.refusedMax());
         this.quotas = new WriterQuotas(records);
         this.admission = new Admission(records, verifier, quotas, settings.heldBytesMax());

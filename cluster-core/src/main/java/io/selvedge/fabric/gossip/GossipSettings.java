@@ -27,6 +27,14 @@ public record GossipSettings(
         int fanOut,
         int pushPerSite,
         int refusedMax) {
+    /**
+     * Datagrams that an edge sends to a hub: in the long run, and to catch up. A hub has thousands
+     * of edges, and takes more for a flood.
+     */
+    public static final int TO_HUB_PER_SECOND = 16;
+
+    public static final int TO_HUB_AT_ONCE = 2_048;
+
     public static final GossipSettings DEFAULT =
             new GossipSettings(
                     Duration.ofMillis(500),

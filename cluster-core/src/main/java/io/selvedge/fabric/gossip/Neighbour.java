@@ -36,6 +36,7 @@ final class Neighbour {
     private final TokenBucket allowance;
     private final TokenBucket forgeries;
     private final TokenBucket effort;
+    private final @Nullable TokenBucket toHub;
 
     private Nearness nearness;
     private boolean told;
@@ -58,7 +59,15 @@ final class Neighbour {
         }
     }
 
-    Neighbour(Subject id, Nearness nearness, GossipSettings settings, Instant now) {
+    /**
+     * @param toHub the datagrams that an edge may still send it; null where nothing counts them
+     */
+    Neighbour(
+            Subject id,
+            Nearness nearness,
+            GossipSettings settings,
+            @Nullable TokenBucket toHub,
+            Instant now) {
         this.id = id;
         this.nearness = nearness;
         this.settings = settings;
@@ -66,6 +75,7 @@ final class Neighbour {
         long perSecond = Math.max(1, settings.budgetBytes() * 1_000L / settings.tick().toMillis());
         this.allowance = new TokenBucket(perSecond, settings.budgetBytes(), now);
         this.forgeries = new TokenBucket(1, FORGERIES, now);
+        this.toHub = toHub;
         this.effort = new TokenBucket(EFFORT, EFFORT, now);
     }
 
@@ -185,11 +195,15 @@ final class Neighbour {
     }
 
     boolean maySend(Instant now) {
-        return !allowance.isEmpty(now);
+        return !allowance.isEmpty(now) && (toHub == null || !toHub.isEmpty(now));
     }
 
-    void spend(int bytes) {
+    /** Notes a datagram that it is sent. */
+    void spend(int bytes, boolean byEdge) {
         allowance.take(bytes);
+        if (byEdge && toHub != null) {
+            toHub.take(1);
+        }
     }
 
     /** Whether answering it has not cost too much of late. */

@@ -17,8 +17,10 @@ import io.selvedge.wire.GossipMessage;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.SequencedSet;
 import java.util.Set;
 import java.util.SortedMap;
@@ -35,18 +37,21 @@ final class Neighbourhood {
 
     private final GossipSettings settings;
     private final RecordSet records;
+    private final KeptScopes kept;
     private final TreeMap<Subject, Neighbour> byId = new TreeMap<>();
     private final List<Neighbour> all = new ArrayList<>();
     private final LinkedHashSet<Neighbour> waiting = new LinkedHashSet<>();
     private final LinkedHashSet<Neighbour> stalled = new LinkedHashSet<>();
     private final LinkedHashSet<Neighbour> differing = new LinkedHashSet<>();
     private final LinkedHashSet<Neighbour> uncompared = new LinkedHashSet<>();
+    private final Map<Subject, TokenBucket> toHubs = new HashMap<>();
     private @Nullable TokenBucket total;
     private Function<Subject, Clearance> clearances = _ -> Clearance.ALL;
     private long clearancesTold;
     private String site = "";
 
-    Neighbourhood(RecordSet records, GossipSettings settings) {
+    Neighbourhood(RecordSet records, KeptScopes kept, GossipSettings settings) {
+        this.kept = kept;
         this.records = records;
         this.settings = settings;
     }
@@ -72,7 +77,13 @@ final class Neighbourhood {
         live.forEach((id, nearness) -> {
             var known = byId.get(id);
             if (known == null) {
-                known = new Neighbour(id, nearness, settings, turn.now);
+                known =
+                        new Neighbour(
+                                id,
+                                nearness,
+                                settings,
+                                nearness.hub() ? toHub(id, turn) : null,
+                                turn.now);
                 byId.put(id, known);
                 met.add(known);
                 uncompared.add(known);
@@ -85,6 +96,17 @@ final class Neighbourhood {
         List.of(waiting, stalled, differing, uncompared)
                 .forEach(some -> some.removeIf(each -> byId.get(each.id()) != each));
         return met;
+    }
+
+    /** The same when it is met again: the hub has gone on counting. */
+    private TokenBucket toHub(Subject hub, GossipEffects turn) {
+        return toHubs.computeIfAbsent(
+                hub,
+                _ ->
+                        new TokenBucket(
+                                GossipSettings.TO_HUB_PER_SECOND,
+                                GossipSettings.TO_HUB_AT_ONCE,
+                                turn.now));
     }
 
     /**
@@ -246,7 +268,7 @@ final class Neighbourhood {
 
     private void emit(Neighbour to, GossipMessage message, GossipEffects turn) {
         int bytes = GossipCodec.size(message) + SignedDatagram.OVERHEAD;
-        to.spend(Math.max(SignedDatagram.COST_MIN, bytes));
+        to.spend(Math.max(SignedDatagram.COST_MIN, bytes), !kept.all());
         if (total != null) {
             total.take(bytes);
         }

@@ -25,8 +25,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -89,6 +91,35 @@ class FloodTest {
         var second = taken.dividedBy(GossipSettings.DEFAULT.tick().multipliedBy(TICKS).toSeconds());
         System.out.printf("a flood of %s: %d ms a second%n", flood, second.toMillis());
         assertThat(second).isLessThan(Duration.ofMillis(100));
+    }
+
+    @Test
+    void anEdgeNeverSendsAHubWhatThatTakesForAFlood() {
+        var edge = new Lone(Subscriptions.of(List.of(Lone.FABRIC)), GossipSettings.DEFAULT, 1);
+        var large =
+                IntStream.range(0, 60)
+                        .mapToObj(i -> Lone.record(1, "s" + i, 1, RecordType.ENDPOINT, 900))
+                        .toList();
+        edge.on(new Gossip.Published(large));
+        edge.meetKeeper(1, new Nearness("s1", true));
+        int seconds = 300;
+
+        long sent = 0;
+        for (int tick = 0; tick < 2 * seconds; tick++) {
+            sent +=
+                    Stream.of(
+                                    edge.tick(),
+                                    edge.receive(
+                                            Lone.peer(1),
+                                            new Listing(Lone.FABRIC, null, null, List.of())))
+                            .flatMap(List::stream)
+                            .filter(Gossip.Send.class::isInstance)
+                            .count();
+        }
+
+        long allowed =
+                GossipSettings.TO_HUB_AT_ONCE + (long) seconds * GossipSettings.TO_HUB_PER_SECOND;
+        assertThat(sent).isBetween(allowed * 9 / 10, allowed + 1);
     }
 
     private void send(Flood flood, int tick) {

@@ -49,35 +49,38 @@ record FloodedConnector(Path manifests, int rate, Progress progress) implements 
 
     private List<Figure> measure(Lab lab) throws IOException {
         var connector = NetworkProcesses.of(lab.netns("cloud1"));
-        double usual = changes(lab).get(CHANGES / 2);
+        double usual = changes(lab).getFirst();
         Await.pass(SETTLING);
         double idle = spent(connector);
         var figures = new ArrayList<Figure>();
         var delays = new ArrayList<Double>();
+        // In two rounds, or what the authority does after a change would count as the flood's.
         for (var kind : Flooder.Kind.values()) {
             var name = kind.name().toLowerCase(Locale.ROOT);
-            progress.print("%d a second: %s".formatted(rate, name));
             var flooder = flood(lab, kind);
             try {
                 if (figures.isEmpty()) {
-                    figures.add(
-                            new Figure(
-                                    "onset",
-                                    "more processor time, in the first seconds",
-                                    Unit.MILLISECONDS,
-                                    spent(connector) - idle));
+                    figures.addAll(onset(lab, connector, idle));
                 }
                 figures.add(
                         new Figure(
                                 name,
-                                "  from then on: " + name,
+                                "more from then on: " + name,
                                 Unit.MILLISECONDS,
                                 spent(connector) - idle));
+            } finally {
+                flooder.destroyForcibly();
+            }
+        }
+        for (var kind : Flooder.Kind.values()) {
+            var flooder = flood(lab, kind);
+            try {
                 delays.addAll(changes(lab));
             } finally {
                 flooder.destroyForcibly();
             }
         }
+
         Collections.sort(delays);
         figures.add(
                 new Figure(
@@ -88,7 +91,29 @@ record FloodedConnector(Path manifests, int rate, Progress progress) implements 
         return figures;
     }
 
+    /** Until its tunnel is slowed; nothing of a flood that is too thin for that. */
+    private static List<Figure> onset(Lab lab, NetworkProcesses connector, double idle) {
+        var before = connector.time();
+        long start = System.nanoTime();
+        if (!Await.until(
+                Duration.ofMinutes(1),
+                () ->
+                        lab.process("cloud1").logTail(50).stream()
+                                .anyMatch(line -> line.contains(" floods, ")))) {
+            return List.of();
+        }
+        double seconds = (System.nanoTime() - start) / 1e9;
+        return List.of(
+                new Figure("slowed", "its tunnel is slowed after", Unit.SECONDS, seconds),
+                new Figure(
+                        "onset",
+                        "  more processor time until then, in all",
+                        Unit.SECONDS,
+                        (connector.time().minus(before).toMillis() - idle * seconds) / 1e3));
+    }
+
     private Process flood(Lab lab, Flooder.Kind kind) throws IOException {
+        progress.print("%d a second: %s".formatted(rate, kind.name().toLowerCase(Locale.ROOT)));
         var command =
                 Jvm.of(
                         Flooder.class.getName(),

@@ -19,6 +19,7 @@ import io.selvedge.driver.nft.NftDriver;
 import io.selvedge.driver.nft.Unanswered;
 import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
 import io.selvedge.model.Report;
 import io.selvedge.node.core.NodeEffect;
 import io.selvedge.node.core.NodeInput;
@@ -184,13 +185,23 @@ record NodeParts(
         return ServiceShell.of(settings, kernel, ledger, board, core, names);
     }
 
-    private static Consumer<NodeInput> brake() {
+    private Consumer<NodeInput> brake() {
         var brake = new FloodBrake(new Commands(List.of()));
         return input -> {
             if (input instanceof NodeInput.PathsSeen(var plan, var observed, _)) {
+                board.talkers().take().stream().filter(this::isEdge).forEach(brake::slow);
                 brake.look(() -> observed.relayChildren(plan), System.nanoTime() / 1_000_000);
+                board.leave(new StatusBoard.Slowed(brake.slowed()));
             }
         };
+    }
+
+    /** Hubs hold all records, and may have all to tell each other. */
+    private boolean isEdge(IpAddress address) {
+        var decided = board.decided();
+        var node = decided == null ? null : decided.view().nodeAt(address);
+        var grant = decided == null || node == null ? null : decided.view().grant(node);
+        return grant != null && grant.payload().isEdge();
     }
 
     private void onUnanswered(Runnable listener) {

@@ -16,6 +16,7 @@ import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.OperationLedger;
 import io.selvedge.node.status.StatusBoard;
+import io.selvedge.node.status.SteadyClock;
 import io.selvedge.report.OutboxSettings;
 import java.security.SecureRandom;
 import java.time.InstantSource;
@@ -83,7 +84,13 @@ final class ReportDesk {
                                                 address,
                                                 settings.gatewayPort(),
                                                 "reports",
-                                                received,
+                                                (from, datagram) -> {
+                                                    board.talkers()
+                                                            .reported(
+                                                                    from,
+                                                                    SteadyClock.CLOCK.instant());
+                                                    received.accept(from, datagram);
+                                                },
                                                 board.faults()),
                                 sink,
                                 board,

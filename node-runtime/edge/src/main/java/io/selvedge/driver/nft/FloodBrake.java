@@ -7,12 +7,15 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.paths.Association;
 import java.io.IOException;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,19 +29,19 @@ import org.slf4j.LoggerFactory;
 public final class FloodBrake {
     public static final String TABLE = "inet selvedge-brake";
 
-    /** An IKE daemon that decrypts so many takes a thirtieth of a processor. */
-    static final int PACKETS_PER_SECOND = 150;
+    /** An IKE daemon that decrypts so many takes a sixtieth of a processor. */
+    static final int PACKETS_PER_SECOND = 60;
 
     /** Of these, those that the node reads; gossip gets by with as few. */
     static final int DATAGRAMS_PER_SECOND = 5;
 
     /** While it drops more of those, the flood goes on: the filter sees too few to tell. */
-    private static final int STILL_FLOODING_PER_SECOND = 50;
+    private static final int STILL_FLOODING_PER_SECOND = 40;
 
     static final long LOOK_MILLIS = 900;
 
-    /** Between two looks while one is slowed. */
-    private static final long LOOK_AGAIN_MILLIS = 2_000;
+    /** Between two questions whether one that is slowed goes on. */
+    private static final long ASK_MILLIS = 10_000;
 
     static final long CALM_MILLIS = 60_000;
 
@@ -48,10 +51,12 @@ public final class FloodBrake {
 
     private final Commands commands;
     private final Map<IpAddress, Long> floodedAt = new TreeMap<>();
+    private final Set<IpAddress> told = new HashSet<>();
     private Map<IpAddress, Long> received = Map.of();
     private final Map<IpAddress, Long> dropped = new HashMap<>();
     private Map<IpAddress, Long> braked = Map.of();
     private long due = Long.MIN_VALUE;
+    private long askDue = Long.MIN_VALUE;
     private boolean begun;
 
     /** Null at first: a former process may have left some. */
@@ -71,22 +76,37 @@ public final class FloodBrake {
         if (millis < due) {
             return;
         }
-        due = millis + (floodedAt.isEmpty() ? LOOK_MILLIS : LOOK_AGAIN_MILLIS);
+        due = millis + LOOK_MILLIS;
         try {
             var standing = tunnels.get();
-            for (var flooder : flooders(busy(standing))) {
+            told.addAll(flooders(busy(standing)));
+            for (var flooder : told) {
                 if (floodedAt.put(flooder, millis) == null) {
                     LOG.warn(
                             "{} floods, and its tunnel is slowed until it stops: see what runs there, or 'selvedge revoke' it",
                             flooder);
                 }
             }
-            stillFlooding().forEach(flooder -> floodedAt.replace(flooder, millis));
+            told.clear();
+            if (millis >= askDue && !floodedAt.isEmpty()) {
+                askDue = millis + ASK_MILLIS;
+                stillFlooding().forEach(flooder -> floodedAt.replace(flooder, millis));
+            }
             floodedAt.values().removeIf(then -> millis - then > CALM_MILLIS);
             keep(rules(standing));
         } catch (IOException failed) {
             LOG.warn("floods are not slowed now: {}", failed.getMessage());
         }
+    }
+
+    /** Has the next look slow one who floods below the filter's limit. */
+    public void slow(IpAddress flooder) {
+        told.add(flooder);
+    }
+
+    /** The fabric addresses of those whose tunnels are slowed. */
+    public Set<IpAddress> slowed() {
+        return Set.copyOf(floodedAt.keySet());
     }
 
     private List<IpAddress> busy(Map<IpAddress, List<Association.Child>> tunnels) {
@@ -131,7 +151,7 @@ public final class FloodBrake {
     private List<IpAddress> stillFlooding() throws IOException {
         var before = braked;
         braked = rules == null || rules.isEmpty() ? Map.of() : counted("table " + TABLE);
-        return grown(before, braked, STILL_FLOODING_PER_SECOND * LOOK_AGAIN_MILLIS / 1_000);
+        return grown(before, braked, STILL_FLOODING_PER_SECOND * ASK_MILLIS / 1_000);
     }
 
     /** Packets by their sender; none of what another has taken away. */
@@ -195,6 +215,7 @@ public final class FloodBrake {
                     "-f",
                     "-");
             rules = wanted;
+            braked = floodedAt.keySet().stream().collect(Collectors.toMap(each -> each, _ -> 0L));
         }
     }
 }

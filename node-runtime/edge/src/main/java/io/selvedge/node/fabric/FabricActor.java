@@ -271,6 +271,7 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
                             settings.controlPort(),
                             "gossip",
                             (from, datagram) -> {
+                                board.talkers().gossiped(from, clock.instant());
                                 if (!rates.take(from, datagram.size(), clock.instant())) {
                                     datagrams.shed();
                                 } else if (datagrams.enter(from, datagram.size())) {

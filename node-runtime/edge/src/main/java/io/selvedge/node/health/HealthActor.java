@@ -125,6 +125,9 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     /** By peer, since when its packets take the path that they take. */
     private Map<String, Long> since = Map.of();
 
+    /** Those who flood are not probed: answers would be lost among what they send. */
+    private Set<IpAddress> slowed = Set.of();
+
     private @Nullable Plan plan;
     private @Nullable NodeInput told;
     private Map<Subject, LinkStates.Probed> probed = Map.of();
@@ -196,6 +199,9 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         var asked = new HashMap<Probe, SortedSet<IpAddress>>();
         var all = new TreeSet<IpAddress>();
         for (var peer : keep.plan().peers().values()) {
+            if (slowed.contains(peer.address())) {
+                continue;
+            }
             for (var way : ways.of(keep.plan(), peer)) {
                 asked.computeIfAbsent(way.from(), _ -> new TreeSet<>()).add(way.target());
                 all.add(way.target());
@@ -291,12 +297,21 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         if (current == null) {
             return this;
         }
+        if (!slowed.equals(parts.board().slowed().peers())) {
+            slowed = parts.board().slowed().peers();
+            onKeep(new Keep(current));
+        }
         var paths = parts.board().paths().peers();
         hurryWhereWaysAreNew(paths);
         var healths = new TreeMap<String, PeerHealth>();
         for (var peer : current.peers().values()) {
             var path = paths.get(peer.name());
-            var health = verdicts.of(current, peer, path);
+            var health =
+                    slowed.contains(peer.address())
+                                    && path != null
+                                    && path.state() == PeerPath.State.UP
+                            ? Verdicts.ofFlooder(peer)
+                            : verdicts.of(current, peer, path);
             if (path != null && health.health() == Health.CARRIES) {
                 trySize(current, peer, path);
             }

@@ -82,6 +82,16 @@ record Verdicts(
         return health(peer, proof.health(), proof, fault);
     }
 
+    static PeerHealth ofFlooder(PeerPlan peer) {
+        return health(
+                peer,
+                Health.DEGRADED,
+                Proof.NONE,
+                new Fault(
+                        Step.FIREWALL,
+                        "it floods this node, which slows its tunnel until it was calm for a minute: see what runs there, or 'selvedge revoke' it"));
+    }
+
     private static PeerHealth health(
             PeerPlan peer, Health health, Proof proof, @Nullable Fault fault) {
         return new PeerHealth(peer.name(), health, proof.provenAt(), fault);

@@ -7,12 +7,10 @@ import akka.actor.typed.javadsl.AbstractBehavior;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
-import io.selvedge.fabric.node.SenderRates;
 import io.selvedge.fabric.record.Envelope;
 import io.selvedge.fabric.record.Signer;
 import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Hlc;
-import io.selvedge.model.Subject;
 import io.selvedge.node.status.SteadyClock;
 import io.selvedge.report.HybridClock;
 import io.selvedge.report.Receipt;
@@ -63,8 +61,7 @@ public final class GatewayActor extends AbstractBehavior<GatewayActor.Command> {
     private final Signer signer;
     private final ReportSink sink;
     private final InstantSource wall;
-    private final SenderRates<Subject> rates =
-            new SenderRates<>(ReportRouter.PER_SECOND, ReportRouter.BURST);
+    private final ReportRates rates = new ReportRates();
     private HybridClock clock = new HybridClock(Hlc.ZERO);
     private @Nullable View view;
     private @Nullable Instant failed;
@@ -97,7 +94,7 @@ public final class GatewayActor extends AbstractBehavior<GatewayActor.Command> {
 
     private Behavior<Command> onArrived(Arrived arrived) {
         var from = view == null ? null : view.writerOf(arrived.from().key());
-        if (from == null || !rates.take(from, cost(arrived), SteadyClock.CLOCK.instant())) {
+        if (view == null || from == null || !rates.take(view, from, cost(arrived))) {
             LOG.atDebug()
                     .addKeyValue("from", arrived.from().address())
                     .log("report refused: of a stranger, or too many");

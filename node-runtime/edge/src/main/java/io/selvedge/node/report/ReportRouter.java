@@ -2,16 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.report;
 
-import io.selvedge.fabric.node.SenderRates;
 import io.selvedge.fabric.record.Envelope;
 import io.selvedge.fabric.record.RecordVerifier;
 import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordKey;
-import io.selvedge.model.Subject;
 import io.selvedge.node.status.Backlog;
-import io.selvedge.node.status.SteadyClock;
 import io.selvedge.wire.MalformedRecord;
 import io.selvedge.wire.ReportMessage;
 import io.selvedge.wire.ReportMessageCodec;
@@ -32,15 +29,10 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
     private static final Logger LOG = LoggerFactory.getLogger(ReportRouter.class);
     private static final int ROOM = 256;
 
-    /** What a node may send in the long run, in bytes; it keeps the rest on its own disk. */
-    static final long PER_SECOND = 32 * 1024;
-
-    static final long BURST = 4 * 1024 * 1024;
-
     private final Room toOutbox = new Room();
     private final Room toGateway = new Room();
     private final RecordVerifier verifier = new RecordVerifier();
-    private final SenderRates<Subject> rates = new SenderRates<>(PER_SECOND, BURST);
+    private final ReportRates rates = new ReportRates();
     private final Supplier<@Nullable View> view;
     private final Receiver receiver;
 
@@ -107,10 +99,11 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
         var believed = view.get();
         var node = believed == null ? null : believed.nodeAt(sender.address());
         var grant = believed == null || node == null ? null : believed.grant(node);
-        return node != null
+        return believed != null
+                && node != null
                 && grant != null
                 && grant.payload().recordKey().equals(sender.key())
-                && rates.take(node, sender.bytes(), SteadyClock.CLOCK.instant());
+                && rates.take(believed, node, sender.bytes());
     }
 
     /** For a bounded number of messages. Thread-safe. */

@@ -6,6 +6,7 @@ import io.selvedge.fabric.gossip.Refusal;
 import io.selvedge.fabric.service.Services;
 import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Scope;
 import io.selvedge.paths.Health;
@@ -18,6 +19,7 @@ import io.selvedge.report.Outbox;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -85,6 +87,9 @@ public final class StatusBoard {
         }
     }
 
+    /** The fabric addresses of peers that flood, and whose tunnels are slowed for it. */
+    public record Slowed(Set<IpAddress> peers) {}
+
     /** What waits to be acknowledged; {@code failure} says why the disk does not take it. */
     public record Reports(Outbox.@Nullable Status outbox, @Nullable String failure) {}
 
@@ -113,6 +118,7 @@ public final class StatusBoard {
             new Fabric(null, new TreeMap<>(), false, false, new TreeMap<>(), Gossiped.NOTHING);
 
     private final FlightRecorder flights = new FlightRecorder(() -> System.nanoTime() / 1_000_000);
+    private final Talkers talkers = new Talkers();
     private final Faults faults = new Faults();
     private final Faults notes = new Faults();
     private final Heartbeats heartbeats = new Heartbeats(System::nanoTime);
@@ -121,6 +127,7 @@ public final class StatusBoard {
     private final ConcurrentSkipListMap<String, Supplier<Backlog>> queues =
             new ConcurrentSkipListMap<>();
     private volatile Reports reports = new Reports(null, null);
+    private volatile Slowed slowed = new Slowed(Set.of());
     private volatile Naming naming = new Naming.Off();
     private volatile List<UplinkState> uplinks = List.of();
     private volatile Fabric fabric = NOTHING;
@@ -160,6 +167,18 @@ public final class StatusBoard {
 
     public void leave(List<UplinkState> snapshot) {
         uplinks = List.copyOf(snapshot);
+    }
+
+    public Talkers talkers() {
+        return talkers;
+    }
+
+    public Slowed slowed() {
+        return slowed;
+    }
+
+    public void leave(Slowed snapshot) {
+        slowed = snapshot;
     }
 
     public Naming naming() {

@@ -234,18 +234,23 @@ class FilterNetnsIT {
         assertThat(brakedAfter("BBBB"))
                 .as("a tunnel that is only busy, behind the same NAT")
                 .isZero();
+        assertThat(brake.slowed()).containsExactly(IpAddress.parse("100.71.0.12"));
         assertThat(brakedAfter("AAAA")).isBetween(1L, 3_000L - FloodBrake.PACKETS_PER_SECOND);
 
         brake.look(busyTunnels(3), FloodBrake.CALM_MILLIS);
         assertThat(node.exec("nft list tables")).contains(FloodBrake.TABLE);
         node.exec("nft flush set inet selvedge gossip4"); // as after a while at the brake's rate
-        send("100.71.0.12", "100.71.0.11", 7946, 2 * FloodBrake.PACKETS_PER_SECOND);
+        send("100.71.0.12", "100.71.0.11", 7946, 8 * FloodBrake.PACKETS_PER_SECOND);
         brake.look(busyTunnels(3), 2 * FloodBrake.CALM_MILLIS);
         assertThat(node.exec("nft list tables"))
                 .as("it goes on, as far as the brake lets it")
                 .contains(FloodBrake.TABLE);
         brake.look(busyTunnels(4), 4 * FloodBrake.CALM_MILLIS);
         assertThat(node.exec("nft list tables")).doesNotContain(FloodBrake.TABLE);
+
+        brake.slow(IpAddress.parse("100.71.0.13"));
+        brake.look(busyTunnels(4), 5 * FloodBrake.CALM_MILLIS);
+        assertThat(brakedAfter("BBBB")).as("one that the node has found").isPositive();
     }
 
     private static Supplier<Map<IpAddress, List<Association.Child>>> busyTunnels(int look) {

@@ -70,8 +70,7 @@ class ReportRouterTest {
     @Test
     void whomItWouldHearIsNotCutOffByTheKernel() {
         SenderLimitTest.assertLoose(
-                SenderLimit.REPORTS,
-                new SenderRates<>(ReportRouter.PER_SECOND, ReportRouter.BURST));
+                SenderLimit.REPORTS, new SenderRates<>(ReportRates.PER_SECOND, ReportRates.BURST));
     }
 
     private static Bytes hello(Signer signer) {

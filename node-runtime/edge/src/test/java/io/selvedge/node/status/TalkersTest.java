@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.fabric.gossip.GossipSettings;
+import io.selvedge.model.IpAddress;
+import io.selvedge.report.OutboxSettings;
+import java.time.Instant;
+import java.util.function.BiConsumer;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class TalkersTest {
+    private static final IpAddress EDGE = IpAddress.parse("100.64.0.11");
+
+    private final Talkers talkers = new Talkers();
+
+    @Test
+    void anEdgeThatSendsAllItMayIsNoFlood() {
+        IntStream.range(0, GossipSettings.TO_HUB_AT_ONCE)
+                .forEach(_ -> talkers.gossiped(EDGE, Instant.EPOCH));
+        send(GossipSettings.TO_HUB_PER_SECOND, 3_600, talkers::gossiped);
+        send(2 * OutboxSettings.DEFAULT.window(), 3_600, talkers::reported);
+
+        assertThat(talkers.take()).isEmpty();
+    }
+
+    @Test
+    void whoStaysBelowTheKernelsLimitIsFoundToo() {
+        send(300, 10, talkers::gossiped);
+        assertThat(talkers.take()).containsExactly(EDGE);
+        assertThat(talkers.take()).isEmpty();
+
+        send(100, 60, talkers::reported);
+        assertThat(talkers.take()).containsExactly(EDGE);
+    }
+
+    private static void send(int perSecond, int seconds, BiConsumer<IpAddress, Instant> door) {
+        for (long i = 0; i < (long) perSecond * seconds; i++) {
+            door.accept(EDGE, Instant.ofEpochMilli(i * 1_000 / perSecond));
+        }
+    }
+}
