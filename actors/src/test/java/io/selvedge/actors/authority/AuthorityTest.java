@@ -263,13 +263,6 @@ class AuthorityTest {
                 .matches(roster -> roster.publication() == 3 && roster.live().size() == 1);
     }
 
-    @Test
-    void noKeyIsPublishedForAllToReadInJournalsAndBackups() {
-        var settings = (FabricSettings) payloads(decide(Wishes.of(0).wish())).getFirst();
-
-        assertThat(settings.lanKey()).isEqualTo(Bytes.EMPTY);
-    }
-
     private static Roster roster(long publication, Bytes... live) {
         return new Roster(publication, 0, 1, new TreeSet<>(List.of(live)));
     }

@@ -15,10 +15,12 @@ import io.selvedge.actors.command.FabricCommand.Intend;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.entity.Decision;
 import io.selvedge.actors.entity.Mandate;
+import io.selvedge.fabric.record.Statement;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.PodPool;
+import io.selvedge.model.Payload.FabricSettings;
 import java.time.Duration;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -55,6 +57,20 @@ class FabricEntityTest {
 
         decide(intend(2, 1));
         assertThat(allocated(1, claim(1, wanted)).podCidrs()).isEqualTo(wanted);
+    }
+
+    @Test
+    void noKeyIsPublishedForAllToReadInJournalsAndBackups() {
+        decide(intend(1));
+
+        assertThat(
+                        entity.standing(state).stream()
+                                .flatMap(record -> record.statement().stream())
+                                .map(Statement::payload)
+                                .filter(FabricSettings.class::isInstance))
+                .singleElement()
+                .extracting(settings -> ((FabricSettings) settings).lanKey())
+                .isEqualTo(Bytes.EMPTY);
     }
 
     @Test
