@@ -7,15 +7,23 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.IpsecResource.Selectors;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.zip.CRC32;
 
 /** A planned connection in the words of VICI's {@code load-conn}. */
 final class ConnectionMessage {
     private static final String IKE_PROPOSAL = "aes256gcm16-prfsha256-ecp256";
     private static final String ESP_PROPOSAL = "aes128gcm16-ecp256";
     private static final int REKEY_SECONDS = 4 * 3600;
+
+    /** The parts of a reqid in userspace, above 16 bits for the peer. */
+    private static final int OWN = 0x8000_0000;
+
+    private static final int RELAYED = 0xc000_0000;
+    private static final int CHECKSUM = 0x3fff_0000;
 
     private ConnectionMessage() {}
 
@@ -103,10 +111,33 @@ final class ConnectionMessage {
             var child = child(selectors, connection.initiator() && name.equals(connection.child()));
             if (esp == Esp.KERNEL) {
                 KernelChild.add(child, connection, selectors.remote(), daemon.interfaceId());
+            } else {
+                child.put("reqid", Integer.toUnsignedString(reqid(selectors)));
             }
             children.section(name, child.build());
         });
         return children.build();
+    }
+
+    /**
+     * What leads from a packet's policy to its SA. The numbers that strongSwan before 5.9.12 gives
+     * by itself are not always one child's alone (its issue 1855), so all are ours: equal where the
+     * selectors are, and with the peer's number in them, for a checksum alone would meet another
+     * among thousands.
+     */
+    private static int reqid(Selectors selectors) {
+        var sum = new CRC32();
+        sum.update(
+                (selectors(selectors.local()) + " " + selectors(selectors.remote()))
+                        .getBytes(StandardCharsets.UTF_8));
+        int kind = selectors.local().stream().anyMatch(KernelChild::isAddress) ? OWN : RELAYED;
+        int peer =
+                selectors.remote().stream()
+                        .filter(KernelChild::isAddress)
+                        .findFirst()
+                        .map(KernelChild::end)
+                        .orElse(0);
+        return kind | ((int) sum.getValue() & CHECKSUM) | peer;
     }
 
     private static Message.Builder child(Selectors selectors, boolean restarts) {

@@ -59,13 +59,18 @@ final class KernelChild {
         long sum =
                 connection.remoteSelectors().stream()
                         .filter(KernelChild::isAddress)
-                        .map(each -> ByteBuffer.wrap(each.base().bytes().toArray()))
-                        .mapToLong(bytes -> bytes.getChar(bytes.limit() - Character.BYTES))
+                        .mapToLong(KernelChild::end)
                         .sum();
         return 1 + (int) (sum % NUMBERS);
     }
 
-    private static boolean isAddress(Cidr selector) {
+    /** The last 16 bits of an address. */
+    static int end(Cidr address) {
+        var bytes = ByteBuffer.wrap(address.base().bytes().toArray());
+        return bytes.getChar(bytes.limit() - Character.BYTES);
+    }
+
+    static boolean isAddress(Cidr selector) {
         return selector.length() == selector.base().bits();
     }
 }

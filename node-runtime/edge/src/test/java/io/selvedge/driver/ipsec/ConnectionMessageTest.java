@@ -12,8 +12,10 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IpsecResource.Connection;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ConnectionMessageTest {
@@ -104,5 +106,50 @@ class ConnectionMessageTest {
                                                 .section(each.child())
                                                 .text("reqid", "")))
                 .doesNotHaveDuplicates();
+    }
+
+    @Test
+    void p8_inUserspaceNoTwoChildrenOfAConnectorShareAReqid() {
+        var own = Set.of(Cidr.parse("10.244.0.0/24"), Cidr.parse("100.71.0.1/32"));
+        var all = Set.of(Cidr.parse("10.0.0.0/8"), Cidr.parse("100.71.0.0/16"));
+
+        var reqids =
+                IntStream.range(2, 20_000)
+                        .mapToObj(number -> "%d.%d".formatted(number / 256, number % 256))
+                        .map(end ->
+                                Set.of(
+                                        Cidr.parse("10." + end + ".0/24"),
+                                        Cidr.parse("100.71." + end + "/32")))
+                        .flatMap(edge ->
+                                Stream.of(reqid("edge", own, edge), reqid("edge", all, edge)));
+
+        assertThat(reqids).doesNotHaveDuplicates().doesNotContain("", "0");
+    }
+
+    /** Of those the newest takes the packets, whichever policy they meet. */
+    @Test
+    void n7_childrenThatSelectTheSameShareTheirs() {
+        var own = Set.of(Cidr.parse("10.244.1.0/24"), Cidr.parse("100.71.0.11/32"));
+        var all = Set.of(Cidr.parse("10.244.0.0/16"), Cidr.parse("100.71.0.0/16"));
+
+        assertThat(reqid("cloud1", own, all)).isEqualTo(reqid("cloud2", own, all));
+    }
+
+    private static String reqid(String peer, Set<Cidr> local, Set<Cidr> remote) {
+        var connection =
+                new Connection(
+                        "here",
+                        OWN,
+                        peer,
+                        PEER,
+                        List.of(),
+                        500,
+                        false,
+                        new TreeSet<>(local),
+                        new TreeSet<>(remote));
+        return settings(connection)
+                .section("children")
+                .section(connection.child())
+                .text("reqid", "");
     }
 }
