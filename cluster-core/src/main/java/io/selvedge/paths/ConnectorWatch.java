@@ -27,6 +27,9 @@ final class ConnectorWatch {
     /** Two answers may pass each other, and one probe may be lost anywhere. */
     private static final int CHANCE = 2;
 
+    /** Answers that lie closer were held up together, and are one witness. */
+    private static final long APART_MILLIS = 20;
+
     private static final long NEVER = Long.MIN_VALUE;
 
     private final Map<IpAddress, Course> courses = new HashMap<>();
@@ -38,6 +41,7 @@ final class ConnectorWatch {
         private int rough;
         private long roughAt;
         private long soundSince = NEVER;
+        private long answeredAt = NEVER / 2;
         private int answers;
         private boolean lossy;
 
@@ -85,7 +89,10 @@ final class ConnectorWatch {
                 || others.stream().anyMatch(other -> run > other.roughness(now))) {
             own.soundSince = now;
         }
-        others.forEach(other -> other.missed.merge(address, 1, Integer::sum));
+        if (now - own.answeredAt >= APART_MILLIS) {
+            others.forEach(other -> other.missed.merge(address, 1, Integer::sum));
+        }
+        own.answeredAt = now;
         if (++own.answers >= WINDOW) {
             own.lossy = false;
             for (var other : others) {

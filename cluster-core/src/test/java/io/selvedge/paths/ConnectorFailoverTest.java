@@ -94,6 +94,20 @@ class ConnectorFailoverTest {
     }
 
     @Test
+    void n7_answersThatAReturningConnectorGivesAtOnceCondemnNoOther() {
+        var sound = Fabrics.underlay(0);
+        var slow = Fabrics.underlay(SECOND);
+        var watch = new ConnectorWatch();
+        watch.watch(Set.of(sound, slow));
+        watch.answered(sound, 0);
+
+        IntStream.rangeClosed(0, ConnectorWatch.MISSES)
+                .forEach(late -> watch.answered(slow, 40 + late));
+
+        assertThat(watch.fault(sound, 50)).isNull();
+    }
+
+    @Test
     void n7_aConnectorThatAloneLosesMuchIsLeftAndNotReturnedTo() {
         var edge = settled();
         var count = new AtomicInteger();
