@@ -159,6 +159,10 @@ final class Neighbour {
         return tick >= askFrom;
     }
 
+    boolean owesAnswer() {
+        return unanswered > 0;
+    }
+
     void asked(long tick) {
         unanswered++;
         if (unanswered > PATIENCE) {

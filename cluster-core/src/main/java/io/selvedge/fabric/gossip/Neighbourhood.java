@@ -35,6 +35,12 @@ final class Neighbourhood {
 
     private static final int RANDOM_EVERY = 2;
 
+    /** Ticks without news, of records or of neighbours, after which a node rests. */
+    static final int RESTS_AFTER = 40;
+
+    /** Then it asks edges so many times more rarely: whoever gets news asks as before. */
+    static final int RARER = 4;
+
     private final GossipSettings settings;
     private final RecordSet records;
     private final KeptScopes kept;
@@ -49,6 +55,8 @@ final class Neighbourhood {
     private Function<Subject, Clearance> clearances = _ -> Clearance.ALL;
     private long clearancesTold;
     private String site = "";
+    private long newsIn;
+    private long lastRevision = -1;
 
     Neighbourhood(RecordSet records, KeptScopes kept, GossipSettings settings) {
         this.kept = kept;
@@ -72,6 +80,7 @@ final class Neighbourhood {
     /** Takes in who can be reached now, and gives those who could not be before. */
     List<Neighbour> meet(String ownSite, SortedMap<Subject, Nearness> live, GossipEffects turn) {
         site = ownSite;
+        newsIn = turn.tick;
         byId.keySet().retainAll(live.keySet());
         var met = new ArrayList<Neighbour>();
         live.forEach((id, nearness) -> {
@@ -117,11 +126,30 @@ final class Neighbourhood {
         var asked = new LinkedHashSet<Neighbour>();
         firstOf(differing, (max + 1) / 2, asked, turn);
         firstOf(uncompared, MET_ASKED, asked, turn);
+        if (revision() != lastRevision || differs()) {
+            lastRevision = revision();
+            newsIn = turn.tick;
+        }
         if (turn.tick % RANDOM_EVERY != 0) {
             return asked;
         }
+        boolean rests = turn.tick - newsIn >= RESTS_AFTER && asked.isEmpty();
+        int most = Math.max(1, max / 2);
+        if (rests && kept.all()) {
+            // Of many edges it comes round to each seldom enough.
+            drawLots(Math.min(most, Math.ceilDiv(all.size(), RARER)), asked, turn);
+            return asked;
+        }
+        drawLots(most, asked, turn);
+        if (rests && turn.tick % (RARER * RANDOM_EVERY) != 0) {
+            asked.removeIf(each -> !each.nearness().hub() && !each.owesAnswer());
+        }
+        return asked;
+    }
+
+    private void drawLots(int count, Set<Neighbour> asked, GossipEffects turn) {
         int start = all.isEmpty() ? 0 : turn.random.nextInt(all.size());
-        int more = asked.size() + Math.max(1, max / 2);
+        int more = asked.size() + count;
         for (int i = 0; i < all.size() && asked.size() < more; i++) {
             var next = all.get((start + i) % all.size());
             if (next.mayBeAsked(turn.tick)) {
@@ -131,7 +159,6 @@ final class Neighbourhood {
         if (asked.isEmpty() && !all.isEmpty()) {
             asked.add(all.get(start));
         }
-        return asked;
     }
 
     /** Those come to the end of the queue, so that the next tick asks others. */

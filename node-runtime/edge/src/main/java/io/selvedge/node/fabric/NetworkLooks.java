@@ -10,7 +10,7 @@ import java.util.function.LongSupplier;
  */
 public final class NetworkLooks {
     /** So many times it is not due, at most. */
-    static final int RESTS = 9;
+    static final int RESTS = 29;
 
     private final LongSupplier changes;
     private long seen = Long.MIN_VALUE;
