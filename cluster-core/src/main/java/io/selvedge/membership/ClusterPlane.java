@@ -74,6 +74,9 @@ public final class ClusterPlane implements AutoCloseable {
                             .name("cluster-plane")
                             .factory());
 
+    private final Mailboxes mailboxes =
+            new Mailboxes(actor -> onThread(() -> restart("the mailbox of " + actor + " is full")));
+
     private volatile @Nullable Running running;
     private volatile boolean closed;
     private @Nullable Seeds seeds;
@@ -130,6 +133,11 @@ public final class ClusterPlane implements AutoCloseable {
     public List<ClusterMember> members() {
         var current = running;
         return current == null ? List.of() : ClusterMember.seenBy(current.cluster());
+    }
+
+    /** Of all its actor systems, one after the other. */
+    public Mailboxes mailboxes() {
+        return mailboxes;
     }
 
     /** Since when the present actor system runs; zero while there is none. */
@@ -212,7 +220,7 @@ public final class ClusterPlane implements AutoCloseable {
             return;
         }
         try {
-            var system = ActorSystem.create(SYSTEM, config);
+            var system = ActorSystem.create(SYSTEM, mailboxes.setup(config));
             var current = new Running(system, Cluster.get(system), System.nanoTime());
             wellNanos = System.nanoTime();
             running = current;

@@ -9,7 +9,7 @@ package io.selvedge.host;
  */
 final class IdleHeap {
     /** Looks between two of the heap's size. */
-    private static final int EVERY = 4;
+    private static final int EVERY = 10;
 
     private static final long GROWTH_MIN = 2 << 20;
 

@@ -89,6 +89,9 @@ public final class RunNodeCommand implements Callable<Integer> {
                 heap.look();
             }
             return ExitCode.DONE.code();
+        } catch (InterruptedException ended) {
+            Thread.currentThread().interrupt();
+            return ExitCode.FAILED.code();
         } catch (IOException | RuntimeException failed) {
             return Failure.print(failed, new PrintWriter(System.err, true, StandardCharsets.UTF_8));
         }

@@ -3,9 +3,11 @@
 package io.selvedge.host;
 
 import io.selvedge.command.ExitCode;
-import io.selvedge.node.Node;
+import io.selvedge.node.Vitals;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,25 +19,47 @@ import org.slf4j.LoggerFactory;
  */
 final class Watchdog {
     /** Time between two looks. */
-    static final Duration LOOK = Duration.ofSeconds(5);
+    static final Duration LOOK = Duration.ofSeconds(2);
 
     private static final Logger LOG = LoggerFactory.getLogger(Watchdog.class);
-    private static final Duration SAID_AFTER = Duration.ofSeconds(10);
+
+    /** With the time between two looks, ten seconds. */
+    private static final Duration SAID_AFTER = Duration.ofSeconds(8);
+
+    /** What hangs is ended after so long: a machine that was frozen thaws all at once. */
+    private static final Duration GRACE = Duration.ofSeconds(5);
 
     /** Looks between two signs of life. */
-    private static final int NOTIFY_EVERY = 4;
+    private static final int NOTIFY_EVERY = 10;
 
-    private final Node node;
-    private final boolean supervised = System.getenv("NOTIFY_SOCKET") != null;
+    private final Vitals node;
+    private final LongSupplier nanos;
+    private final Consumer<String> systemd;
+    private final Consumer<String> end;
     private int looks;
-    private long lookedAt = System.nanoTime();
-    private boolean hung;
+    private long lookedAt;
+    private long wellAt;
 
-    Watchdog(Node node) {
+    Watchdog(Vitals node) {
+        this(
+                node,
+                System::nanoTime,
+                System.getenv("NOTIFY_SOCKET") == null ? _ -> {} : Watchdog::notify,
+                why -> halt(why, null));
+    }
+
+    /**
+     * @param systemd told each state
+     * @param end told why the process has to end
+     */
+    Watchdog(Vitals node, LongSupplier nanos, Consumer<String> systemd, Consumer<String> end) {
         this.node = node;
-        if (supervised) {
-            node.begun().thenRun(() -> notify("READY=1"));
-        }
+        this.nanos = nanos;
+        this.systemd = systemd;
+        this.end = end;
+        this.lookedAt = nanos.getAsLong();
+        this.wellAt = lookedAt;
+        node.begun().thenRun(() -> systemd.accept("READY=1"));
     }
 
     /** From now on no thread dies alone. */
@@ -45,18 +69,19 @@ final class Watchdog {
     }
 
     void look() {
-        long now = System.nanoTime();
-        boolean stoodStill = now - lookedAt > 2 * LOOK.toNanos();
-        lookedAt = now;
+        long now = nanos.getAsLong();
         var silent = node.hung();
-        if (hung && !stoodStill && !silent.isEmpty()) {
-            halt("parts hang: " + silent, null);
+        if (silent.isEmpty() || now - lookedAt > 2 * GRACE.toNanos()) {
+            wellAt = now;
         }
-        // A machine that was frozen thaws all at once: the others get another look's time.
-        hung = !silent.isEmpty();
+        lookedAt = now;
+        if (now - wellAt > GRACE.toNanos()) {
+            end.accept("parts hang: " + silent);
+            return;
+        }
         node.sayHung(SAID_AFTER);
-        if (supervised && looks++ % NOTIFY_EVERY == 0) {
-            notify("WATCHDOG=1");
+        if (looks++ % NOTIFY_EVERY == 0) {
+            systemd.accept("WATCHDOG=1");
         }
     }
 

@@ -24,6 +24,7 @@ import io.selvedge.node.renewal.Renewal;
 import io.selvedge.node.report.ReportSink;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;
+import io.selvedge.node.status.Backlog;
 import io.selvedge.node.status.StatusBoard;
 import io.selvedge.paths.Health;
 import io.selvedge.report.Receipt;
@@ -274,6 +275,9 @@ final class ClusterStarter implements AutoCloseable {
                             new ReachedPeers(board),
                             tenant);
             plane = started;
+            board.watch(
+                    "cluster-mailboxes",
+                    () -> new Backlog(started.mailboxes().waiting(), started.mailboxes().shed()));
             if (latest != null) {
                 updateSeeds(started, latest);
             }

@@ -13,6 +13,7 @@ import io.selvedge.driver.ip.KernelMonitor;
 import io.selvedge.driver.ip.PodEcho;
 import io.selvedge.driver.ip.ProbeNamespace;
 import io.selvedge.driver.nft.NftDriver;
+import io.selvedge.membership.Mailboxes;
 import io.selvedge.membership.Trimmed;
 import io.selvedge.node.core.NodeCore;
 import io.selvedge.node.core.NodeInput;
@@ -22,6 +23,7 @@ import io.selvedge.node.paths.Alertness;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;
+import io.selvedge.node.status.Backlog;
 import io.selvedge.node.status.OperationLedger;
 import io.selvedge.node.status.StatusBoard;
 import io.selvedge.node.uplinks.UplinkKeeper;
@@ -36,7 +38,9 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 
 /**
@@ -44,7 +48,7 @@ import java.util.function.Function;
  * starts beside it, on cloud nodes with the authority, and may die as it likes. Ending a node ends
  * no tunnel: the IKE daemon and the kernel stay as they are.
  */
-public final class Node implements AutoCloseable {
+public final class Node implements Vitals, AutoCloseable {
     static final Pressure PRESSURE = new Pressure();
 
     /** Silent for longer, a part hangs. */
@@ -89,17 +93,23 @@ public final class Node implements AutoCloseable {
     public static Node start(NodeSettings settings) throws IOException {
         // Akka takes as long to start as all else that is done here, and needs nothing of it.
         var guardian = new CompletableFuture<Behavior<NodeGuardian.Message>>();
+        var board = new StatusBoard();
+        var mailboxes =
+                new Mailboxes(
+                        actor -> board.heartbeats().giveUp(actor + " (its mailbox was full)"));
+        board.watch("mailboxes", () -> new Backlog(mailboxes.waiting(), mailboxes.shed()));
         var fabric =
                 CompletableFuture.supplyAsync(
                         () ->
                                 ActorSystem.create(
                                         Behaviors.<NodeGuardian.Message>setup(_ -> guardian.join()),
                                         "fabric",
-                                        Trimmed.of(ConfigFactory.load("fabric"))),
+                                        mailboxes.setup(Trimmed.of(ConfigFactory.load("fabric")))),
                         task -> Thread.ofPlatform().name("fabric-start").start(task));
         try {
             return start(
                     settings,
+                    board,
                     behavior -> {
                         guardian.complete(behavior);
                         return fabric.join();
@@ -111,6 +121,7 @@ public final class Node implements AutoCloseable {
 
     private static Node start(
             NodeSettings settings,
+            StatusBoard board,
             Function<Behavior<NodeGuardian.Message>, ActorSystem<NodeGuardian.Message>> system)
             throws IOException {
         var identity = Identity.load(settings.enrolment());
@@ -120,7 +131,6 @@ public final class Node implements AutoCloseable {
         DataFormat.require(settings.dataDir());
         var lock = FolderLock.take(settings.dataDir());
         new FormerSysctls(settings.dataDir()).remember();
-        var board = new StatusBoard();
         var desk = new ReportDesk();
         board.faults().tell(desk::fault);
         var ledger = new OperationLedger(desk::operation);
@@ -222,17 +232,25 @@ public final class Node implements AutoCloseable {
     }
 
     /** Waits so long at most; whether the fabric plane has ended. */
-    public boolean awaitEnd(Duration patience) {
-        var ended = fabric.getWhenTerminated().toCompletableFuture().thenApply(_ -> true);
-        return ended.completeOnTimeout(false, patience.toMillis(), TimeUnit.MILLISECONDS).join();
+    public boolean awaitEnd(Duration patience) throws InterruptedException {
+        try {
+            fabric.getWhenTerminated()
+                    .toCompletableFuture()
+                    .get(patience.toMillis(), TimeUnit.MILLISECONDS);
+            return true;
+        } catch (TimeoutException runs) {
+            return false;
+        } catch (ExecutionException failed) {
+            throw new IllegalStateException("the fabric plane failed", failed.getCause());
+        }
     }
 
-    /** Ends once the machine was brought to a plan, or as far as it could be. */
+    @Override
     public CompletionStage<Void> begun() {
         return board.begun();
     }
 
-    /** The parts that hang, so that a new process would serve better, and for how long. */
+    @Override
     public SortedMap<String, Duration> hung() {
         return hung(board);
     }
@@ -241,7 +259,7 @@ public final class Node implements AutoCloseable {
         return board.heartbeats().silentFor(PRESSURE.isHigh() ? HUNG_AFTER_BUSY : HUNG_AFTER);
     }
 
-    /** Has its status say which parts are silent for longer. */
+    @Override
     public void sayHung(Duration patience) {
         var silent = board.heartbeats().silentFor(patience);
         if (silent.isEmpty()) {

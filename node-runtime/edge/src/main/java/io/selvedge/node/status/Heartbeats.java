@@ -24,6 +24,11 @@ public final class Heartbeats {
         last.put(part, nanos.getAsLong());
     }
 
+    /** Says that a part is beyond help: it counts as silent for a day. */
+    public void giveUp(String part) {
+        last.put(part, nanos.getAsLong() - Duration.ofDays(1).toNanos());
+    }
+
     /** Says that a part waits for work, for however long. */
     public void rest(String part) {
         last.remove(part);

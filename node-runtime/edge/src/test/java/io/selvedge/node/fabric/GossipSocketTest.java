@@ -9,6 +9,7 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.status.Faults;
 import java.io.IOException;
+import java.net.DatagramSocket;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
 
@@ -29,6 +30,24 @@ class GossipSocketTest {
             await().until(() -> {
                 socket.send(OWN, HELLO);
                 return heard.contains(HELLO);
+            });
+        }
+    }
+
+    @Test
+    void p8_aPortThatIsTakenIsSaidAndBoundOnceItIsFree() throws IOException {
+        var heard = new LinkedBlockingQueue<Bytes>();
+        var faults = new Faults();
+        var thief = new DatagramSocket(46_312, OWN.toInetAddress());
+        try (var socket =
+                GossipSocket.open(OWN, 46_312, "test-gossip", (_, it) -> heard.add(it), faults)) {
+            try (thief) {
+                assertThat(faults.standing().get("test-gossip")).contains("UDP port 46312");
+            }
+
+            await().until(() -> {
+                socket.send(OWN, HELLO);
+                return heard.contains(HELLO) && faults.standing().isEmpty();
             });
         }
     }

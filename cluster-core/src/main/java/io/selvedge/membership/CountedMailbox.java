@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.membership;
+
+import akka.actor.ActorRef;
+import akka.actor.ActorSystem;
+import akka.dispatch.Envelope;
+import akka.dispatch.MailboxType;
+import akka.dispatch.MessageQueue;
+import akka.dispatch.ProducesMessageQueue;
+import akka.dispatch.UnboundedMessageQueueSemantics;
+import com.typesafe.config.Config;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import scala.Option;
+
+/** One of {@link Mailboxes}, as Akka makes them. Its own bounded ones count nothing. */
+public final class CountedMailbox
+        implements MailboxType, ProducesMessageQueue<CountedMailbox.Messages> {
+    private final Mailboxes all;
+
+    public CountedMailbox(ActorSystem.Settings settings, Config unused) {
+        all = settings.setup().get(Mailboxes.class).orElseThrow();
+    }
+
+    @Override
+    public MessageQueue create(Option<ActorRef> owner, Option<ActorSystem> system) {
+        return new Messages(all);
+    }
+
+    /** Akka's guardians take none without that mark; no sender ever waits here. */
+    static final class Messages implements MessageQueue, UnboundedMessageQueueSemantics {
+        private final Queue<Envelope> queue = new ConcurrentLinkedQueue<>();
+        private final AtomicInteger size = new AtomicInteger();
+        private final AtomicBoolean overflowed = new AtomicBoolean();
+        private final Mailboxes all;
+
+        Messages(Mailboxes all) {
+            this.all = all;
+        }
+
+        @Override
+        public void enqueue(ActorRef receiver, Envelope message) {
+            if (size.get() >= Mailboxes.CAPACITY) {
+                all.refuse(receiver.path().toStringWithoutAddress(), !overflowed.getAndSet(true));
+                return;
+            }
+            size.incrementAndGet();
+            all.count(1);
+            queue.add(message);
+        }
+
+        @Override
+        public @Nullable Envelope dequeue() {
+            var message = queue.poll();
+            if (message != null) {
+                size.decrementAndGet();
+                all.count(-1);
+            }
+            return message;
+        }
+
+        @Override
+        public int numberOfMessages() {
+            return size.get();
+        }
+
+        @Override
+        public boolean hasMessages() {
+            return !queue.isEmpty();
+        }
+
+        @Override
+        public void cleanUp(ActorRef owner, MessageQueue deadLetters) {
+            for (var left = dequeue(); left != null; left = dequeue()) {
+                deadLetters.enqueue(owner, left);
+            }
+        }
+    }
+}
