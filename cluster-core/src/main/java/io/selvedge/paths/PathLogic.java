@@ -273,7 +273,8 @@ public final class PathLogic {
                         .anyMatch(peer -> probes.missed(peer.address(), answering, now) >= LATE);
     }
 
-    private boolean isCarried(PeerPlan peer) {
+    /** Whether a direct path carried a peer's packets, as of the last step. */
+    public boolean isCarried(PeerPlan peer) {
         var path = paths.get(peer.name());
         return path != null && (path.way() == Way.DIRECT || path.way() == Way.LAN);
     }

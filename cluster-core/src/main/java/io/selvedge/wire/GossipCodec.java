@@ -10,6 +10,7 @@ import io.selvedge.model.Version;
 import io.selvedge.wire.proto.AgreedProto;
 import io.selvedge.wire.proto.BucketsProto;
 import io.selvedge.wire.proto.DatagramProto;
+import io.selvedge.wire.proto.DetourProto;
 import io.selvedge.wire.proto.DigestsProto;
 import io.selvedge.wire.proto.GossipProto;
 import io.selvedge.wire.proto.HeldProto;
@@ -55,6 +56,7 @@ public final class GossipCodec {
                                         .map(WireFields::bytes)
                                         .toList());
                 case PULL -> pull(proto.getPull());
+                case DETOUR -> new GossipMessage.Detour();
                 case MESSAGE_NOT_SET ->
                         throw new MalformedRecord("gossip", "says nothing that is known here");
             };
@@ -106,6 +108,8 @@ public final class GossipCodec {
                                                             .map(WireFields::string)
                                                             .toList()))
                             .build();
+            case GossipMessage.Detour _ ->
+                    proto.setDetour(DetourProto.getDefaultInstance()).build();
             case GossipMessage.Pull(var scope, var slots) ->
                     proto.setPull(
                                     PullProto.newBuilder()

@@ -99,4 +99,9 @@ public sealed interface GossipMessage {
             slots = List.copyOf(slots);
         }
     }
+
+    /**
+     * The sender has left its direct path to the receiver, who may not know yet that it is dead.
+     */
+    record Detour() implements GossipMessage {}
 }

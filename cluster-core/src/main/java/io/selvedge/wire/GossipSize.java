@@ -44,6 +44,7 @@ final class GossipSize {
                                     + sum(held, each -> nested(held(each)));
                     case GossipMessage.Push(var records) ->
                             sum(records, record -> nested(record.size()));
+                    case GossipMessage.Detour _ -> 0;
                     case GossipMessage.Pull(var scope, var slots) ->
                             scope(scope) + sum(slots, slot -> nested(slot.size()));
                 });

@@ -110,7 +110,8 @@ final class WireExamples {
                         eight, null, List.of(new GossipMessage.ScopeDigest(scope, hash))),
                 new GossipMessage.Listing(scope, null, hash, List.of(held)),
                 new GossipMessage.Push(List.of(Bytes.ofHex("0a00"), Bytes.EMPTY)),
-                new GossipMessage.Pull(scope, List.of(hash)));
+                new GossipMessage.Pull(scope, List.of(hash)),
+                new GossipMessage.Detour());
     }
 
     static Stream<Report> reports() {

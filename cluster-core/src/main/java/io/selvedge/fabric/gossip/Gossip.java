@@ -299,6 +299,7 @@ public final class Gossip {
             case GossipMessage.Digests digests -> antiEntropy.receive(with, digests, turn);
             case GossipMessage.Listing listing -> antiEntropy.receive(with, listing, turn);
             case GossipMessage.Pull pull -> antiEntropy.receive(with, pull, turn);
+            case GossipMessage.Detour _ -> {} // of paths, not of records
             case GossipMessage.Push _ -> throw new AssertionError("taken before");
         }
     }

@@ -8,6 +8,7 @@ import io.selvedge.fabric.service.Services;
 import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
 import java.util.List;
 
@@ -39,4 +40,7 @@ public sealed interface FabricEffect {
 
     /** Another living node writes with this node's key; this one writes nothing any more. */
     record DuplicateIdentity(Version seen) implements FabricEffect {}
+
+    /** A peer has left its direct path to this node. */
+    record DetourHeard(Subject peer) implements FabricEffect {}
 }

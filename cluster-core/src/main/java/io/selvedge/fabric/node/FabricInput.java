@@ -60,4 +60,7 @@ public sealed interface FabricInput {
             records = List.copyOf(records);
         }
     }
+
+    /** This node has left its direct path to a peer, who is to hear of it. */
+    record Detoured(Subject peer) implements FabricInput {}
 }

@@ -164,6 +164,7 @@ public final class FabricNode {
         switch (input) {
             case FabricInput.Tick _ -> tick(now, random);
             case FabricInput.Datagram(var from, var bytes) -> receive(from, bytes, now, random);
+            case FabricInput.Detoured(var peer) -> send(peer, new GossipMessage.Detour());
             case FabricInput.Overrun(var datagrams) -> refusals.add(Refusal.OVERRUN, datagrams);
             case FabricInput.Overheard(var announcement) -> overhear(announcement, now, random);
             case FabricInput.Reached(var peers) -> {
@@ -228,6 +229,8 @@ public final class FabricNode {
     private void receive(IpAddress from, Bytes bytes, Instant now, RandomGenerator random) {
         switch (gate.admit(view, from, bytes, now)) {
             case DatagramGate.TurnedAway(var cause, var why) -> refuse(from.toString(), cause, why);
+            case DatagramGate.Admitted(var node, GossipMessage.Detour _) ->
+                    effects.add(new FabricEffect.DetourHeard(node));
             case DatagramGate.Admitted(var node, var message) ->
                     gossip(new Gossip.Received(node, message), now, random);
         }
@@ -354,7 +357,7 @@ public final class FabricNode {
     /** Without news the same is said again and again; a signature takes an edge a millisecond. */
     private Bytes sealed(GossipMessage message) {
         return switch (message) {
-            case GossipMessage.Summary _, GossipMessage.Agreed _ ->
+            case GossipMessage.Summary _, GossipMessage.Agreed _, GossipMessage.Detour _ ->
                     sealed.get(message, said -> SignedDatagram.seal(self.signer(), said));
             default -> SignedDatagram.seal(self.signer(), message);
         };

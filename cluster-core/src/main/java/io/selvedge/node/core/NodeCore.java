@@ -143,6 +143,8 @@ public final class NodeCore {
             case NodeInput.PathLimited(var peer, var mtu) ->
                     effects.add(new NodeEffect.LimitPath(peer, mtu));
             case NodeInput.PathsSeen seen -> see(seen);
+            case NodeInput.Detoured(var peer) -> effects.add(new NodeEffect.TellDetour(peer));
+            case NodeInput.DetourHeard(var peer) -> effects.add(new NodeEffect.DoubtPath(peer));
             case NodeInput.Published(var records) -> {
                 records.forEach(record -> published.put(record.slot(), record));
                 effects.add(new NodeEffect.Publish(records));

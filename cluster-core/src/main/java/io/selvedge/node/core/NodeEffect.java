@@ -68,6 +68,12 @@ public sealed interface NodeEffect {
     /** For the paths: their routes may have been changed by somebody else. */
     record DoubtPaths() implements NodeEffect {}
 
+    /** For the paths: the direct one to this peer may be dead. */
+    record DoubtPath(Subject peer) implements NodeEffect {}
+
+    /** For gossip: this peer is to hear that the direct path to it was left. */
+    record TellDetour(Subject peer) implements NodeEffect {}
+
     /** For the paths: larger packets than these do not pass to a peer; 0 when all do. */
     record LimitPath(IpAddress peer, int mtu) implements NodeEffect {}
 

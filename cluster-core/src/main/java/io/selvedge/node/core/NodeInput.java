@@ -83,6 +83,12 @@ public sealed interface NodeInput {
     record PathsSeen(Plan plan, Observed observed, SortedMap<String, PeerPath> paths)
             implements NodeInput {}
 
+    /** This node has left its direct path to a peer. */
+    record Detoured(Subject peer) implements NodeInput {}
+
+    /** A peer has left its direct path to this node. */
+    record DetourHeard(Subject peer) implements NodeInput {}
+
     /** The authority on this node has published. */
     record Published(Collection<SignedRecord> records) implements NodeInput {
         public Published {

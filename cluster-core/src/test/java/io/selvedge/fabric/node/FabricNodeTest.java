@@ -159,6 +159,19 @@ class FabricNodeTest {
     }
 
     @Test
+    void aDetourIsToldToThePeerAndHeardFromIt() {
+        var detour = new GossipMessage.Detour();
+        assertThat(node.on(new FabricInput.Detoured(Statements.node(2)), NOW, random))
+                .contains(
+                        new Send(
+                                Statements.address(2),
+                                SignedDatagram.seal(TestKeys.signer(1), detour)));
+        var theirs = SignedDatagram.seal(TestKeys.signer(2), detour);
+        assertThat(node.on(new FabricInput.Datagram(Statements.address(2), theirs), NOW, random))
+                .containsExactly(new FabricEffect.DetourHeard(Statements.node(2)));
+    }
+
+    @Test
     void whoIsRevokedIsAdmittedNoMore() {
         var revocation = new Payload.Revocation(TestKeys.signer(2).key(), "lost");
         var record = publish(AUTHORITY, new Scope.Fabric(), "key:2", revocation);

@@ -49,6 +49,7 @@ final class Flooder {
         LISTING,
         PUSH,
         PULL,
+        DETOUR,
         BATCH,
         HELLO
     }
@@ -118,6 +119,7 @@ final class Flooder {
                             new GossipMessage.Pull(
                                     FABRIC,
                                     List.of(Sha256.of(self.records().getFirst().slot()), hash)));
+            case DETOUR -> gossip.apply(new GossipMessage.Detour());
             case BATCH ->
                     report.apply(
                             new ReportMessage.Batch(

@@ -206,6 +206,8 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
             case NodeEffect.LimitPath(var peer, var mtu) ->
                     paths.tell(new PathsActor.Limit(peer, mtu));
             case NodeEffect.DoubtPaths _ -> paths.tell(new PathsActor.Doubt());
+            case NodeEffect.DoubtPath(var peer) -> paths.tell(new PathsActor.DoubtPath(peer));
+            case NodeEffect.TellDetour(var peer) -> fabric.tell(new FabricActor.Detoured(peer));
             case NodeEffect.Bind(var address) -> {
                 fabric.tell(new FabricActor.Bindable(address));
                 reports.tell(new ReportsActor.Bindable(address));

@@ -169,6 +169,7 @@ final class FabricShell {
                 core.accept(new NodeInput.Believed(view));
             }
             case FabricEffect.Serve(var services) -> core.accept(new NodeInput.Served(services));
+            case FabricEffect.DetourHeard(var peer) -> core.accept(new NodeInput.DetourHeard(peer));
             case FabricEffect.Refused(var from, var cause, var detail) ->
                     world.trace(
                             node.number(),

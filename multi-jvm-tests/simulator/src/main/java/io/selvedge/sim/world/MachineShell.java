@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
+import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeEffect;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.machine.Part;
@@ -149,6 +150,10 @@ final class MachineShell {
     void doubtPaths() {
         paths.doubt();
         lookAtPaths();
+    }
+
+    void doubtPath(Subject peer) {
+        paths.doubt(peer);
     }
 
     /** A second went by; and so on. */

@@ -135,6 +135,8 @@ public final class SimProcess {
             }
             case NodeEffect.LimitPath _, NodeEffect.Overlapping _ -> {}
             case NodeEffect.DoubtPaths _ -> node.later(0, machine::doubtPaths);
+            case NodeEffect.DoubtPath(var peer) -> node.later(0, () -> machine.doubtPath(peer));
+            case NodeEffect.TellDetour(var peer) -> input(new FabricInput.Detoured(peer));
             case NodeEffect.Bind(var address) -> node.later(0, () -> fabric.bind(address));
             case NodeEffect.Reach(var peers) -> input(new FabricInput.Reached(peers));
             case NodeEffect.Sight(var peers) -> input(new FabricInput.Sighted(peers));

@@ -99,6 +99,9 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
         }
     }
 
+    /** This node has left its direct path to a peer. */
+    public record Detoured(Subject peer) implements Command {}
+
     /** The machine holds the node's fabric address: datagrams can be sent. */
     public record Bindable(IpAddress address) implements Command {}
 
@@ -248,6 +251,7 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
                 .onMessage(Give.class, this::onGive)
                 .onMessage(Reach.class, reach -> turn(new FabricInput.Reached(reach.peers())))
                 .onMessage(Sighted.class, seen -> turn(new FabricInput.Sighted(seen.peers())))
+                .onMessage(Detoured.class, left -> turn(new FabricInput.Detoured(left.peer())))
                 .onMessage(Bindable.class, this::onBindable)
                 .onMessage(LookAtUnderlay.class, _ -> onUnderlay())
                 .onSignal(PreRestart.class, _ -> release())
@@ -352,6 +356,8 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
                 case FabricEffect.Believe(var view) -> believe(view);
                 case FabricEffect.Serve(var services) ->
                         core.accept(new NodeInput.Served(services));
+                case FabricEffect.DetourHeard(var peer) ->
+                        core.accept(new NodeInput.DetourHeard(peer));
                 case FabricEffect.Refused(var from, var cause, var detail) -> {
                     LOG.atDebug().addKeyValue("from", from).log("refused, {}: {}", cause, detail);
                     refused.accept(from, cause + ": " + detail);

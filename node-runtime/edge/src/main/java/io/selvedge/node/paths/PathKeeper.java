@@ -7,6 +7,7 @@ import io.selvedge.driver.IpsecBackend;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordType;
+import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.status.FlightRecorder;
 import io.selvedge.node.status.OperationLedger;
@@ -178,6 +179,14 @@ public final class PathKeeper implements AutoCloseable {
         routes = null;
     }
 
+    /** Has a direct path that still carries probed at once: its other end has left it. */
+    public void doubt(Subject peer) {
+        var planned = plan == null ? null : plan.peers().get(peer);
+        if (planned != null && directProber != null && logic.isCarried(planned)) {
+            directProber.doubt(new TreeSet<>(Set.of(planned.address())));
+        }
+    }
+
     /** Notes the largest packet that passes to a peer; the next look makes the routes so. */
     public void limit(IpAddress peer, int mtu) {
         logic.limit(peer, mtu);
@@ -257,6 +266,11 @@ public final class PathKeeper implements AutoCloseable {
     }
 
     private void tell(Steps steps, Plan current) {
+        for (var peer : current.peers().values()) {
+            if (steps.left().containsKey(peer.name())) {
+                parts.core().accept(new NodeInput.Detoured(peer.peer()));
+            }
+        }
         for (var word : steps.said()) {
             if (!word.equals(said.put(word.type(), word))) {
                 parts.core().accept(new NodeInput.Said(word));

@@ -12,6 +12,7 @@ import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Subject;
 import io.selvedge.node.status.StatusBoard;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.plan.Plan;
@@ -41,6 +42,9 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
 
     /** Somebody else may have changed the routes of paths. */
     public record Doubt() implements Command {}
+
+    /** The direct path to a peer may be dead. */
+    public record DoubtPath(Subject peer) implements Command {}
 
     /** Larger packets than these do not pass to a peer; 0 when all do. */
     public record Limit(IpAddress peer, int mtu) implements Command {}
@@ -102,6 +106,7 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
                 .onMessage(Answered.class, this::onAnswered)
                 .onMessage(Look.class, _ -> onLook())
                 .onMessage(Doubt.class, _ -> onDoubt())
+                .onMessage(DoubtPath.class, this::onDoubt)
                 .onMessage(Limit.class, this::onLimit)
                 .onMessage(Tick.class, _ -> onTick())
                 .onSignal(PreRestart.class, _ -> stop())
@@ -134,6 +139,11 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
     private Behavior<Command> onDoubt() {
         keeper.doubt();
         return look();
+    }
+
+    private Behavior<Command> onDoubt(DoubtPath doubt) {
+        keeper.doubt(doubt.peer());
+        return this;
     }
 
     private Behavior<Command> onLimit(Limit limit) {

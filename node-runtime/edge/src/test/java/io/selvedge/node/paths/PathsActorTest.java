@@ -11,6 +11,7 @@ import io.selvedge.driver.memory.MemoryDriver;
 import io.selvedge.driver.memory.MemoryIkeNetwork;
 import io.selvedge.driver.memory.MemoryIpsec;
 import io.selvedge.model.IpAddress;
+import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.status.OperationLedger;
 import io.selvedge.node.status.StatusBoard;
 import io.selvedge.node.testing.SmallFabric;
@@ -31,6 +32,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
@@ -54,6 +56,9 @@ class PathsActorTest {
 
     private final AtomicBoolean busy = new AtomicBoolean();
 
+    private final List<NodeInput> told = new CopyOnWriteArrayList<>();
+    private final List<IpAddress> doubted = new CopyOnWriteArrayList<>();
+
     /** By TOS: who is told of answers. */
     private final Map<Integer, Consumer<IpAddress>> probers = new ConcurrentHashMap<>();
 
@@ -74,7 +79,7 @@ class PathsActorTest {
                                         routes,
                                         ledger,
                                         board.flights(),
-                                        _ -> {},
+                                        told::add,
                                         (_, tos, answered) -> {
                                             probers.put(tos, answered);
                                             return new SilentProber();
@@ -129,6 +134,15 @@ class PathsActorTest {
         assertThat(standing(direct)).isTrue();
         assertThat(Objects.requireNonNull(ledger.entries().get("ip")).lastCause())
                 .contains("silent");
+        assertThat(told).containsOnlyOnce(new NodeInput.Detoured(SmallFabric.subject(2)));
+    }
+
+    @Test
+    void probesAtOnceAPathThatItsOtherEndHasLeft() {
+        comeToTheDirectPath();
+        assertThat(doubted).isEmpty();
+        actor.tell(new PathsActor.DoubtPath(SmallFabric.subject(2)));
+        await().atMost(Duration.ofSeconds(3)).until(() -> doubted.contains(fabric.address(2)));
     }
 
     @Test
@@ -194,12 +208,14 @@ class PathsActorTest {
     }
 
     /** Answers are told by the test. */
-    private static final class SilentProber implements Prober {
+    private final class SilentProber implements Prober {
         @Override
         public void watch(SortedSet<IpAddress> addresses, SortedSet<IpAddress> asked) {}
 
         @Override
-        public void doubt(SortedSet<IpAddress> addresses) {}
+        public void doubt(SortedSet<IpAddress> addresses) {
+            doubted.addAll(addresses);
+        }
 
         @Override
         public void close() {}
