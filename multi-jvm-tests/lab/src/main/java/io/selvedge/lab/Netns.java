@@ -85,12 +85,12 @@ public record Netns(String name) {
     }
 
     /** Lines of ip(8), all in one go. */
-    void ip(List<String> lines) {
+    public void ip(List<String> lines) {
         Exec.must(List.of("ip", "-n", name, "-batch", "-"), String.join("\n", lines) + "\n");
     }
 
     /** One atomic nftables transaction. */
-    void nft(String script) {
+    public void nft(String script) {
         Exec.must(command(List.of("nft", "-f", "-")), script);
     }
 

@@ -14,6 +14,7 @@ import picocli.CommandLine.Command;
             StartCommand.class,
             AnswersCommand.class,
             RebootCommand.class,
+            ProbesCommand.class,
             FailoverCommand.class,
             TunnelsCommand.class,
             ThroughputCommand.class,

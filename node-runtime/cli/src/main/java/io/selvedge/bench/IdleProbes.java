@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.bench;
+
+import io.selvedge.bench.Figure.Unit;
+import io.selvedge.lab.Await;
+import io.selvedge.lab.Cut;
+import io.selvedge.lab.Exec;
+import io.selvedge.lab.Interruptible;
+import io.selvedge.lab.Lab;
+import io.selvedge.lab.LabException;
+import io.selvedge.lab.LabSession;
+import io.selvedge.lab.Progress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * What an edge of the demo sends by idle tunnels, before ESP; then the way to its peers is cut,
+ * again and again, while no pod talks.
+ */
+record IdleProbes(Path manifests, int times, Progress progress) implements Benchmark {
+    private static final String NAME = "bench";
+    private static final String EDGE = "edge4";
+    private static final List<String> PEERS = List.of("edge1", "edge2", "edge3");
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration WATCHED = Duration.ofMinutes(1);
+
+    /** Probes hurry for some seconds after a change. */
+    private static final Duration CALM = Duration.ofSeconds(8);
+
+    private static final Pattern BYTES = Pattern.compile("bytes (\\d+)");
+
+    @Override
+    public List<Figure> measure(Checkout build) {
+        try {
+            build.selvedge("lab", "--lab", NAME, "up", "-f", manifests.toString());
+            var lab = LabSession.of(NAME, progress).open();
+            return Stream.concat(bytes(lab).stream(), noticing(lab).stream()).toList();
+        } finally {
+            Interruptible.tidy(() -> build.selvedge("lab", "--lab", NAME, "down"));
+        }
+    }
+
+    private List<Figure> bytes(Lab lab) {
+        progress.print(EDGE + " is left alone, then watched for a minute");
+        await(lab, "direct");
+        Await.pass(WATCHED.dividedBy(2));
+        lab.netns(EDGE).nft(counting("ipsec0") + counting("ipsec1"));
+        Await.pass(WATCHED);
+        return List.of(
+                rate(lab, "probes-ipsec1", PEERS.size(), "edge", "bytes of probes to each edge"),
+                rate(lab, "all-ipsec1", PEERS.size(), "edgeAll", "  with gossip and membership"),
+                rate(lab, "probes-ipsec0", 1, "connector", "bytes of probes to the connector"),
+                rate(
+                        lab,
+                        "all-ipsec0",
+                        1,
+                        "connectorAll",
+                        "  with gossip, membership and reports"));
+    }
+
+    /** What is larger asks for the MTU; TCP is tried at the port that discards. */
+    private static String counting(String device) {
+        return """
+        table inet bench {
+            counter probes-%1$s {}
+            counter all-%1$s {}
+            chain %1$s {
+                type filter hook postrouting priority 500;
+                oifname != %1$s return
+                icmp type { echo-request, echo-reply } meta length > 200 return
+                counter name all-%1$s
+                meta l4proto icmp counter name probes-%1$s
+                tcp dport 9 counter name probes-%1$s
+                tcp sport 9 counter name probes-%1$s
+            }
+        }
+        """
+                .formatted(device);
+    }
+
+    private static Figure rate(Lab lab, String counter, int peers, String name, String words) {
+        var list = List.of("nft", "list", "counter", "inet", "bench", counter);
+        var bytes =
+                BYTES.matcher(Exec.must(lab.netns(EDGE).command(list), ""))
+                        .results()
+                        .findFirst()
+                        .orElseThrow();
+        return new Figure(
+                name,
+                words,
+                Unit.RATE,
+                Double.parseDouble(bytes.group(1)) / peers / WATCHED.toSeconds());
+    }
+
+    private List<Figure> noticing(Lab lab) {
+        var first = new ArrayList<Double>();
+        var both = new ArrayList<Double>();
+        for (int round = 0; round < times; round++) {
+            var peer = PEERS.get(round % PEERS.size());
+            lab.cut(Cut.of(EDGE, peer));
+            long cut = System.nanoTime();
+            await(lab, peer, "relay", 1);
+            first.add((System.nanoTime() - cut) / 1e9);
+            await(lab, peer, "relay", 2);
+            both.add((System.nanoTime() - cut) / 1e9);
+            progress.print(
+                    "the way to %s is left after %.2f s, by both ends after %.2f s"
+                            .formatted(peer, first.getLast(), both.getLast()));
+            lab.healAll();
+            await(lab, "direct");
+            Await.pass(CALM.plusMillis(ThreadLocalRandom.current().nextInt(2_000)));
+        }
+        return List.of(
+                new Figure(
+                        "noticed",
+                        "until a dead path is noticed, longest",
+                        Unit.SECONDS,
+                        Collections.max(first)),
+                new Figure(
+                        "left",
+                        "  until both ends have left it, longest",
+                        Unit.SECONDS,
+                        Collections.max(both)));
+    }
+
+    private static void await(Lab lab, String path) {
+        PEERS.forEach(peer -> await(lab, peer, path, 2));
+    }
+
+    private static void await(Lab lab, String peer, String path, int ends) {
+        if (!Await.until(
+                PATIENCE,
+                () ->
+                        Stream.of(takes(lab, EDGE, peer, path), takes(lab, peer, EDGE, path))
+                                        .filter(it -> it)
+                                        .count()
+                                >= ends)) {
+            throw new LabException("%s and %s do not come to say '%s'".formatted(EDGE, peer, path));
+        }
+    }
+
+    private static boolean takes(Lab lab, String node, String peer, String path) {
+        var tunnel = lab.answer(node).tunnel(peer);
+        return tunnel != null && tunnel.path().equals(path);
+    }
+}
