@@ -413,7 +413,7 @@ class HelmIT {
 
     private List<String> tunnels() {
         return Stream.of("edge1", "edge2")
-                .flatMap(node -> Objects.requireNonNull(lab().status(node)).tunnels().stream())
+                .flatMap(node -> lab().answer(node).tunnels().stream())
                 .map(tunnel -> tunnel.peer() + " " + tunnel.ids())
                 .toList();
     }

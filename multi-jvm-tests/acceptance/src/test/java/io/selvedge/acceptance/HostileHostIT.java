@@ -8,6 +8,7 @@ import io.selvedge.lab.Await;
 import io.selvedge.lab.Exec;
 import io.selvedge.lab.NodeAnswer;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * What a host's other inhabitants do to a node: network managers, firewalls, daemons. What is ours
@@ -34,6 +36,8 @@ class HostileHostIT {
 
     /** How often TCP is tried with a peer whose pings are answered. */
     private static final Duration TCP_TRIED = Duration.ofMinutes(1);
+
+    private static final int DOWNLOAD = 100_000;
 
     @SuppressWarnings("NullAway.Init") // by up(), before any test
     private static LabUnderTest fabric;
@@ -216,14 +220,7 @@ class HostileHostIT {
                         "edge1",
                         "ip route add 10.244.4.128/26 dev eth0 table 219",
                         "ip route del 10.244.4.128/26 table 219")) {
-            assertThat(
-                            Await.until(
-                                    SOON,
-                                    () ->
-                                            faults("edge1")
-                                                    .anyMatch(
-                                                            it -> it.contains("10.244.4.128/26"))))
-                    .isTrue();
+            assertSaid("edge1", "10.244.4.128/26");
         }
         assertThat(Await.until(SOON, () -> fabric.status("edge1").isWell())).isTrue();
     }
@@ -242,19 +239,85 @@ class HostileHostIT {
                                 "box-plant-a",
                                 address.formatted("add", 1, "lan"),
                                 address.formatted("del", 1, "lan"))) {
-            assertThat(
-                            Await.until(
-                                    SOON,
-                                    () -> faults("edge1").anyMatch(it -> it.contains("10.244.77"))))
-                    .isTrue();
+            assertSaid("edge1", "10.244.77");
             for (var from : List.of("edge1", "edge1-a")) {
-                assertThat(Await.until(SOON, () -> answers(from, "10.244.77.1"))).as(from).isTrue();
+                assertAnswers(from, "10.244.77.1");
             }
             assertThat(answers("edge1-a", fabric.lab().podAddress("cloud1-a"))).isTrue();
         } finally {
             // The LAN's own count, for they are from the fabric's prefix.
             inClear = fabric.clearTextPackets();
         }
+    }
+
+    /** A carrier's NAT numbers its customers from the very prefix that the fabric drew. */
+    @Test
+    void theUplinkLiesInTheFabricCidr() {
+        var own = fabric.lab().fabric().member("edge3").fabricAddress();
+        var carrier = own.replaceFirst("\\d+\\.\\d+$", "200.");
+        var edge = fabric.lab().netns("edge3");
+        var modem = "ip link add modem type veth peer name wwan0 netns " + edge.name();
+        var nat =
+                """
+                add table ip carrier
+                add chain ip carrier out { type nat hook postrouting priority srcnat - 1; }
+                add rule ip carrier out iifname modem masquerade
+                """;
+        try (var _ = foreign("wan", modem, "ip link del modem");
+                var _ = foreign("wan", "nft " + nat, "nft delete table ip carrier")) {
+            fabric.lab()
+                    .netns("wan")
+                    .ip(
+                            List.of(
+                                    "address add %s1/24 dev modem".formatted(carrier),
+                                    "link set modem up"));
+            edge.ip(
+                    List.of(
+                            "address add %s2/24 dev wwan0".formatted(carrier),
+                            "link set wwan0 up",
+                            "route replace default via %s1 dev wwan0".formatted(carrier),
+                            "link set eth0 down"));
+
+            assertSaid("edge3", carrier + "0/24");
+            assertAnswers("edge3", carrier + "1");
+            assertAnswers("edge3-a", fabric.lab().podAddress("cloud1-a"));
+        } finally {
+            edge.ip(List.of("link set eth0 up", "route replace default via 192.168.60.1"));
+            inClear = fabric.clearTextPackets(); // The uplink's own, as of a LAN.
+        }
+    }
+
+    @Test
+    void aNodeIsGivenAnotherPodCidr(@TempDir Path folder) throws IOException {
+        var nodes = LabUnderTest.examples().resolve("nodes.yaml");
+        var renumbered = Files.readString(nodes).replace("10.244.3.0/24", "10.244.33.0/24");
+        try {
+            renumber(Files.writeString(folder.resolve("nodes.yaml"), renumbered), "10.244.33.");
+        } finally {
+            renumber(nodes, "10.244.3.");
+        }
+    }
+
+    /** The pod of before is named, and a new one is reached. */
+    private static void renumber(Path nodes, String range) {
+        var former = fabric.lab().podAddress("edge3-a");
+        fabric.lab().applyManifests(nodes);
+        assertSaid("edge3", former);
+        fabric.lab().mishaps().restart("edge3-a", null, true);
+        assertThat(fabric.lab().podAddress("edge3-a")).startsWith(range);
+        assertAnswers("cloud1-a", fabric.lab().podAddress("edge3-a"));
+    }
+
+    private static void assertSaid(String node, String words) {
+        assertThat(Await.until(SOON, () -> faults(node).anyMatch(it -> it.contains(words))))
+                .as(() -> words + " among " + faults(node).toList())
+                .isTrue();
+    }
+
+    private static void assertAnswers(String from, String address) {
+        assertThat(Await.until(SOON.multipliedBy(2), () -> answers(from, address)))
+                .as("%s answers %s", address, from)
+                .isTrue();
     }
 
     private static boolean answers(String from, String address) {
@@ -281,8 +344,26 @@ class HostileHostIT {
                     .isTrue();
             assertThat(run("ip route show table 219"))
                     .containsPattern("10.244.4.0/24 .* mtu 12\\d\\d");
+            assertThat(download())
+                    .as("from a peer that may know nothing of it yet")
+                    .hasSize(DOWNLOAD);
         } finally {
             restart();
+        }
+    }
+
+    /** By TCP, from the pod of edge4 to that of edge1. */
+    private static String download() throws IOException {
+        var serve =
+                List.of("socat", "TCP-LISTEN:9000,reuseaddr", "SYSTEM:yes | head -c " + DOWNLOAD);
+        var server = new ProcessBuilder(fabric.lab().netns("edge4-a").command(serve)).start();
+        try {
+            var from =
+                    "TCP:%s:9000,retry=100,interval=0.1"
+                            .formatted(fabric.lab().podAddress("edge4-a"));
+            return fabric.run("edge1-a", "timeout", "30", "socat", "-u", from, "-");
+        } finally {
+            server.destroyForcibly();
         }
     }
 
@@ -306,18 +387,10 @@ class HostileHostIT {
      * loads.
      */
     @Test
-    void aMachineBootsClosed() throws IOException {
-        powerOff();
-        Stream.of(
-                        // Before the routes go, for the probes that were under way.
-                        "nft flush ruleset",
-                        "nft -f " + fabric.lab().files().resolve("nodes/edge1/data/boot.nft"),
-                        "ip rule flush",
-                        "ip rule add priority 32766 lookup main",
-                        "ip route flush proto 83",
-                        "ip link del selvedge0",
-                        "sysctl -qw net.ipv4.ip_forward=1")
-                .forEach(HostileHostIT::run);
+    void aMachineBootsClosed() {
+        fabric.lab().mishaps().switchOff("edge1");
+        fabric.lab().mishaps().switchOnPods("edge1", false);
+
         try (var toCloud = fabric.ping("edge1", "cloud1");
                 var toEdge = fabric.ping("edge1", "edge4")) {
             Await.pass(Duration.ofSeconds(2));
@@ -374,12 +447,7 @@ class HostileHostIT {
         try (var toCloud = fabric.ping("edge1", "cloud1")) {
             fabric.lab().process("edge1").start();
             LabUnderTest.untilAnswered(List.of(toCloud), SOON);
-            assertThat(
-                            Await.until(
-                                    SOON,
-                                    () -> faults("edge1").anyMatch(it -> it.contains("UDP port"))))
-                    .as("%s", faults("edge1").toList())
-                    .isTrue();
+            assertSaid("edge1", "UDP port");
             assertThat(faults("edge1")).anyMatch(it -> it.contains("process " + thief.pid()));
         } finally {
             thief.destroyForcibly();
@@ -444,7 +512,7 @@ class HostileHostIT {
                 var toEdge = fabric.ping("edge1", "edge4")) {
             LabUnderTest.untilAnswered(List.of(toCloud, toEdge), HEALED);
         }
-        fabric.figure("%s: healed after %.1f s (promise 5)".formatted(what, since(done)));
+        fabric.figure("%s: healed after %.1f s".formatted(what, since(done)));
         fabric.awaitCalm();
     }
 

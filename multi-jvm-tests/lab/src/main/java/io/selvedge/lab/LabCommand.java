@@ -349,7 +349,7 @@ public final class LabCommand extends CommandGroup {
             footer = "  selvedge lab start edge1")
     int start(@Parameters(paramLabel = "NODE", description = "Which one.") String node) {
         var lab = lab();
-        lab.process(node).start();
+        lab.process(node).boot();
         lab.awaitAnswer(node, STARTED);
         return done(
                 "%s runs, and answers".formatted(node),

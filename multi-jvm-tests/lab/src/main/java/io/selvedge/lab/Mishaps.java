@@ -88,11 +88,17 @@ public final class Mishaps {
     }
 
     /**
-     * Boots it as its units would, then its pods; returns once these are there.
+     * Boots it in the worst order that its units allow: the filter, its pods, and the node last.
      *
      * @param forget whether they get other addresses
      */
     public void switchOn(String node, boolean forget) {
+        switchOnPods(node, forget);
+        lab.process(node).boot();
+    }
+
+    /** The same, but for the node. */
+    public void switchOnPods(String node, boolean forget) {
         new LabNetwork(paths, lab.topology()).plug(lab.machine(node));
         paths.netns(node)
                 .must(
@@ -104,7 +110,6 @@ public final class Mishaps {
         if (forget) {
             pods.forget(node);
         }
-        lab.process(node).start();
         pods.makeOn(node, lab.topology(), PATIENCE);
     }
 }

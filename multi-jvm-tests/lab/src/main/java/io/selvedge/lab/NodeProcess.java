@@ -28,6 +28,13 @@ public final class NodeProcess {
     /** Starts a process again that ended itself because it hung, as a unit of systemd would. */
     private static final String UNIT = "\"$@\"; while [ $? -eq 70 ]; do \"$@\"; done";
 
+    /**
+     * The unit's StartupCPUWeight, for as long as a boot lasts: sessions share processors here as
+     * units do there (sched(7)), and ten steps are about ten times the weight.
+     */
+    private static final String BOOT =
+            "(echo -10 >/proc/self/autogroup; sleep 5; echo 0 >/proc/self/autogroup) 2>/dev/null & ";
+
     private final Netns netns;
     private final Path config;
     private final Path log;
@@ -46,6 +53,15 @@ public final class NodeProcess {
 
     /** Starts it and returns at once. */
     public void start() {
+        start(UNIT);
+    }
+
+    /** The same, as its machine does when it boots while others run. */
+    void boot() {
+        start(BOOT + UNIT);
+    }
+
+    private void start(String unit) {
         if (LabKubelets.areIn(paths)) {
             return; // Its kubelet does.
         }
@@ -58,7 +74,7 @@ public final class NodeProcess {
                     "%s is no node any more, for %s is gone: 'selvedge lab remove %s', then 'selvedge lab add' it anew"
                             .formatted(node, enrolment, node));
         }
-        var command = new ArrayList<>(List.of("setsid", "sh", "-c", UNIT, "unit"));
+        var command = new ArrayList<>(List.of("setsid", "sh", "-c", unit, "unit"));
         int java = command.size();
         command.addAll(program());
         if (Files.exists(paths.options(node))) {

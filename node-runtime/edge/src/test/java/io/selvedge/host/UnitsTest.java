@@ -32,7 +32,11 @@ class UnitsTest {
                         "/usr/sbin/nft -f /data/boot.nft || /usr/sbin/nft",
                         "hook forward priority -300; policy drop;");
         assertThat(Files.readString(system().resolve("multi-user.target.wants/selvedge.service")))
-                .contains("KillMode=process", "WatchdogSec=", "ExecStart=java node");
+                .contains(
+                        "KillMode=process",
+                        "WatchdogSec=",
+                        "StartupCPUWeight=",
+                        "ExecStart=java node");
     }
 
     /** Else a node has no address left after some power cuts. */
