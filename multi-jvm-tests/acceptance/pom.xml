@@ -76,6 +76,21 @@
           <!-- Simulated worlds compute, and laboratories wait: so they begin together. -->
           <runOrder>reversealphabetical</runOrder>
         </configuration>
+        <executions>
+          <execution>
+            <id>default</id>
+            <configuration><excludedGroups>alone</excludedGroups></configuration>
+          </execution>
+          <execution>
+            <!-- What fills the machine by itself, and holds nodes to the clock. -->
+            <id>alone</id>
+            <goals><goal>integration-test</goal></goals>
+            <configuration>
+              <groups>alone</groups>
+              <forkCount>1</forkCount>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

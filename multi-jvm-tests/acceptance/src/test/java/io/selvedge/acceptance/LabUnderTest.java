@@ -132,11 +132,7 @@ final class LabUnderTest implements AutoCloseable {
     }
 
     NodeAnswer status(String node) {
-        var status = lab.status(node);
-        if (status == null) {
-            throw new AssertionError(node + " does not answer");
-        }
-        return status;
+        return lab.answer(node);
     }
 
     List<NodeAnswer> statuses() {

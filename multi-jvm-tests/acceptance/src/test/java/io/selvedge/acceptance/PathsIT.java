@@ -25,6 +25,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
@@ -33,6 +34,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Two connectors, and an edge behind each kind of NAT: what befalls them, under ping. */
+@Tag("alone")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class PathsIT {
@@ -79,15 +81,7 @@ class PathsIT {
     @Test
     @Order(1)
     void n5_holesComeAboutWhereTheNatsLetThem() {
-        for (var pair : PUNCHED) {
-            var ends = Stream.of(pair.split("-", -1)).map(number -> "edge" + number).toList();
-            until(
-                    pair + " are direct",
-                    () ->
-                            fabric.path(ends.getFirst(), ends.getLast()).equals("direct")
-                                    && fabric.path(ends.getLast(), ends.getFirst())
-                                            .equals("direct"));
-        }
+        awaitDirect(PUNCHED);
         assertThat(way("edge1", "edge3")).matches("relay \\(cloud[12]\\)");
         assertThat(fabric.run("edge1-a", "ping", "-c1", "-W5", fabric.lab().podAddress("edge2-a")))
                 .contains("ttl=62");
@@ -96,7 +90,6 @@ class PathsIT {
     @Test
     @Order(2)
     void n5_aMappingThatChangesIsPunchedAnew() {
-
         // In a zone of its own the carrier's NAT has forgotten all, and it takes another port.
         Exec.must(
                 List.of("ip", "netns", "exec", "selv-paths-box-carrier-outer", "nft", "-f", "-"),
@@ -146,7 +139,7 @@ class PathsIT {
             assertThat(Pinger.stop(pingers))
                     .allSatisfy(report ->
                             assertThat(report.lostAt())
-                                    .as(report.toString())
+                                    .as(() -> report + "\n" + decisions())
                                     .hasSizeLessThanOrEqualTo(UNDER_WAY));
         } finally {
             pingers.forEach(Pinger::close);
@@ -213,6 +206,7 @@ class PathsIT {
                                 .allMatch(connector ->
                                         way("edge3", connector)
                                                 .matches("direct( \\(standby\\))?")));
+        awaitDirect(List.of("3-4", "3-5", "3-6", "3-7"));
     }
 
     @Test
@@ -311,10 +305,38 @@ class PathsIT {
                 .isTrue();
     }
 
+    private void awaitDirect(List<String> pairs) {
+        for (var pair : pairs) {
+            var ends = Stream.of(pair.split("-", -1)).map(number -> "edge" + number).toList();
+            until(
+                    pair + " are direct",
+                    () ->
+                            fabric.path(ends.getFirst(), ends.getLast()).equals("direct")
+                                    && fabric.path(ends.getLast(), ends.getFirst())
+                                            .equals("direct"));
+        }
+    }
+
     private void until(String what, BooleanSupplier holds) {
         assertThat(Await.until(PATIENCE, holds))
                 .as(() -> what + "\n" + fabric.lab().snapshot().table())
                 .isTrue();
+    }
+
+    /** What both ends and their connectors last did about tunnels, in the order of time. */
+    private String decisions() {
+        var all =
+                Stream.of("edge1", "edge3", "cloud1", "cloud2")
+                        .flatMap(node ->
+                                fabric.log(node)
+                                        .lines()
+                                        .filter(line ->
+                                                line.contains("PathKeeper")
+                                                        && line.contains("connection="))
+                                        .map(line -> line + " at " + node))
+                        .sorted()
+                        .toList();
+        return String.join("\n", all.subList(Math.max(0, all.size() - 40), all.size()));
     }
 
     private String associations(String node, String daemon) {

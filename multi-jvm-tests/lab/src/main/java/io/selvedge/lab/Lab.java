@@ -18,6 +18,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  * is in files and in the kernel, so that any process may open it. Not thread-safe.
  */
 public final class Lab {
+    private static final Duration BUSY = Duration.ofSeconds(20);
+
     private final LabPaths paths;
     private final LabTopology topology;
     private final Fabric fabric;
@@ -167,9 +170,12 @@ public final class Lab {
         }
     }
 
-    /** Waits for a node that starts; says its last lines when it does not answer. */
-    void awaitAnswer(String node, Duration patience) {
-        if (!Await.until(patience, () -> status(node) != null)) {
+    /** Waits for a node that starts, or is busy; says its last lines when it does not answer. */
+    NodeAnswer awaitAnswer(String node, Duration patience) {
+        var answer = new AtomicReference<@Nullable NodeAnswer>();
+        Await.until(patience, () -> answer.updateAndGet(_ -> status(node)) != null);
+        var status = answer.get();
+        if (status == null) {
             throw new LabException(
                     "%s does not answer after %d s; its last lines:%n%s"
                             .formatted(
@@ -177,6 +183,12 @@ public final class Lab {
                                     patience.toSeconds(),
                                     String.join("\n", process(node).logTail(12))));
         }
+        return status;
+    }
+
+    /** The status of a node that runs, which may take its time on a crowded machine. */
+    public NodeAnswer answer(String node) {
+        return awaitAnswer(node, BUSY);
     }
 
     public NodeProcess process(String node) {

@@ -17,7 +17,6 @@ import java.io.Writer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.SortedSet;
 
 /**
@@ -74,8 +73,7 @@ final class LabMachines {
         new Pods(paths).makeOn(name, topology, patience);
         progress.print("%s runs, with its pod".formatted(name));
         var grown = lab.anew();
-        grown.awaitAnswer(name, patience);
-        var says = Objects.requireNonNull(grown.status(name));
+        var says = grown.awaitAnswer(name, patience);
         lab.fabric()
                 .with(
                         new Fabric.Member(

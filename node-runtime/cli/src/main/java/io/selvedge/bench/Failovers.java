@@ -51,7 +51,7 @@ record Failovers(Path manifests, int times, Progress progress) implements Benchm
         awaitBest(lab);
         for (int round = 0; round < 2 * times; round++) {
             var outage = round % 2 == 0 ? Outage.CUT : Outage.KILLED;
-            var connector = edge(lab, "edge1").connectors().getFirst();
+            var connector = lab.answer("edge1").connectors().getFirst();
             Await.pass(FORGIVEN.plusMillis(ThreadLocalRandom.current().nextInt(400)));
             var gone =
                     under(
@@ -120,15 +120,7 @@ record Failovers(Path manifests, int times, Progress progress) implements Benchm
     }
 
     private static Stream<NodeAnswer> edges(Lab lab) {
-        return Stream.of("edge1", "edge2").map(name -> edge(lab, name));
-    }
-
-    private static NodeAnswer edge(Lab lab, String name) {
-        var status = lab.status(name);
-        if (status == null) {
-            throw new LabException(name + " does not answer");
-        }
-        return status;
+        return Stream.of("edge1", "edge2").map(name -> lab.answer(name));
     }
 
     private static void await(String what, BooleanSupplier holds) {

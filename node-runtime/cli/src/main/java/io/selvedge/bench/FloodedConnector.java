@@ -160,8 +160,7 @@ record FloodedConnector(Path manifests, int rate, Progress progress) implements 
     }
 
     private static Object held(Lab lab, Scope scope) {
-        var digests =
-                (Map<?, ?>) Objects.requireNonNull(lab.status("edge1")).document().get("digests");
+        var digests = (Map<?, ?>) lab.answer("edge1").document().get("digests");
         return Objects.requireNonNull(Objects.requireNonNull(digests).get(scope.toString()));
     }
 }

@@ -130,8 +130,7 @@ record LargeCluster(Path manifests, Crowd crowd, Progress progress) implements B
     }
 
     private static double changeNode(Lab lab, int number) {
-        Supplier<@Nullable Object> held =
-                () -> Objects.requireNonNull(lab.status("edge1")).document().get("digests");
+        Supplier<@Nullable Object> held = () -> lab.answer("edge1").document().get("digests");
         var before = held.get();
         return seconds(
                 () ->
@@ -157,9 +156,7 @@ record LargeCluster(Path manifests, Crowd crowd, Progress progress) implements B
     private static List<NodeAnswer.Tunnel> ends(Lab lab) {
         return Stream.of(List.of("edge1", "edge2"), List.of("edge2", "edge1"))
                 .flatMap(pair ->
-                        Stream.ofNullable(
-                                Objects.requireNonNull(lab.status(pair.getFirst()))
-                                        .tunnel(pair.getLast())))
+                        Stream.ofNullable(lab.answer(pair.getFirst()).tunnel(pair.getLast())))
                 .toList();
     }
 

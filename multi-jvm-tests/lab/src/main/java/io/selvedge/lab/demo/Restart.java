@@ -45,7 +45,7 @@ record Restart(String node) implements DemoStep {
         if (!before.equals(after)) {
             throw new LabException("SA ids changed from %s to %s".formatted(before, after));
         }
-        idle(lab.status(node));
+        idle(lab.answer(node));
         return "converged again after %.1f s; %d pings, none lost; SA ids stay; no operations"
                 .formatted(seconds, DemoStage.total(reports));
     }
@@ -54,11 +54,7 @@ record Restart(String node) implements DemoStep {
     private Map<String, String> ids(Lab lab) {
         var ids = new TreeMap<String, String>();
         for (var other : lab.topology().nodes()) {
-            var status = lab.status(other.name());
-            if (status == null) {
-                continue;
-            }
-            for (var tunnel : status.tunnels()) {
+            for (var tunnel : lab.answer(other.name()).tunnels()) {
                 if (other.name().equals(node) || tunnel.peer().equals(node)) {
                     ids.put(other.name() + "-" + tunnel.peer(), tunnel.ids());
                 }
@@ -67,10 +63,7 @@ record Restart(String node) implements DemoStep {
         return ids;
     }
 
-    private void idle(@org.jspecify.annotations.Nullable NodeAnswer status) {
-        if (status == null) {
-            throw new LabException(node + " went down again");
-        }
+    private void idle(NodeAnswer status) {
         List<String> moved = new ArrayList<>();
         status.operations()
                 .forEach((driver, operations) -> {

@@ -43,11 +43,7 @@ final class TunnelWatch {
     /** Compares with what was seen first. */
     void look() {
         peers.forEach((node, others) -> {
-            var status = lab.status(node);
-            if (status == null) {
-                wrong.add(node + " does not answer");
-                return;
-            }
+            var status = lab.answer(node);
             boolean each = true;
             for (var other : others) {
                 each &= lookAt(status, node, other);
