@@ -62,6 +62,9 @@ public final class PacketTrace {
     private static final Pattern COUNTED = Pattern.compile(" counter packets \\d+ bytes \\d+");
     private static final Pattern DROPS = Pattern.compile("(.*) \\(verdict drop\\)|drop\\s*");
 
+    private static final Pattern TRANSLATES =
+            Pattern.compile("(?i)(.*\\b(?:masquerade|snat)\\b.*) \\(verdict accept\\)");
+
     private final Commands commands;
 
     public PacketTrace(Commands commands) {
@@ -266,6 +269,15 @@ public final class PacketTrace {
             }
         }
 
+        /** No tunnel takes a packet to which another has given a source of its own choice. */
+        String fate(String table, String says) {
+            var translates = TRANSLATES.matcher(says);
+            boolean tunnelled = device != null && device.startsWith("ipsec");
+            return tunnelled && !table.contains(" selvedge") && translates.matches()
+                    ? translates.group(1) + " (verdict drop)"
+                    : says;
+        }
+
         Trail trail() {
             return new Trail(
                     true,
@@ -292,7 +304,8 @@ public final class PacketTrace {
                     packet.ours.add(match.group(4));
                 } else if (packet.dropped == null && !match.group(5).equals("packet:")) {
                     boolean policy = match.group(5).equals("policy");
-                    packet.dropped = dropped(table, match.group(4), policy, says);
+                    packet.dropped =
+                            dropped(table, match.group(4), policy, packet.fate(table, says));
                 }
             }
         }

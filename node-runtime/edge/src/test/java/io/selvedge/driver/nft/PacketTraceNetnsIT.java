@@ -71,6 +71,26 @@ class PacketTraceNetnsIT {
     }
 
     @Test
+    void anotherSourceOnTheWayIntoATunnelIsNamed() throws IOException {
+        NetworkNamespace.wire(node, "ipsec0", peer, "far");
+        node.exec("ip route add 198.51.100.0/24 dev ipsec0");
+        node.exec("iptables -t nat -A POSTROUTING -j MASQUERADE");
+        var out = new Flow(PINGS.to(), IpAddress.parse("198.51.100.1"));
+        var beside = PINGS.back();
+        var trails =
+                new PacketTrace(node.commands())
+                        .follow(
+                                List.of(out, beside),
+                                () ->
+                                        node.succeeds(
+                                                "fping --quiet --count=4 --period=250 --src=192.0.2.1 198.51.100.1 192.0.2.2"));
+        assertThat(trails.of(out).dropped())
+                .asString()
+                .startsWith("chain POSTROUTING of table ip nat");
+        assertThat(trails.of(beside).dropped()).isNull();
+    }
+
+    @Test
     void aFirewallAtTheDeviceIsNamed() throws IOException {
         node.exec(
                 "nft -f -",
