@@ -53,9 +53,6 @@ public final class KernelMonitor implements AutoCloseable {
     static final Pattern FOREIGN_WAY =
             Pattern.compile("\\d+:\tfrom (?!.* proto %d\\b).*".formatted(IpBatch.PROTOCOL));
 
-    /** Between two words about others' rules: some hosts' change all the time. */
-    private static final Duration FOREIGN_PAUSE = Duration.ofMinutes(2);
-
     private static final List<String> IP =
             List.of("ip", "-o", "monitor", "link", "address", "route", "rule", "netconf");
 
@@ -69,7 +66,8 @@ public final class KernelMonitor implements AutoCloseable {
     private final AtomicBoolean due = new AtomicBoolean();
     private volatile long toldAt = System.nanoTime();
     private volatile boolean closed;
-    private volatile long foreignAfter = System.nanoTime();
+    private final AtomicBoolean foreignDue = new AtomicBoolean();
+    private final Pace foreignPace = new Pace(System.nanoTime());
 
     /**
      * Listens from now on; to nftables in the network namespace of the caller.
@@ -92,6 +90,7 @@ public final class KernelMonitor implements AutoCloseable {
         return Pattern.compile(
                 """
                 (?x) Deleted\\ (?: \\d+:\\ (?:%1$s)[\\ :@].* | \\d+:\\tfrom\\ .* | .*\\ proto\\ %2$d\\ .* )
+                | Deleted\\ \\d+:\\ veth.*\\ master\\ (?:%1$s)\\ .*
                 | \\d+:\\ (?:%1$s)[:@][^<]*<(?![^>]*\\bUP\\b).*
                 | (?!.*\\ proto\\ %2$d\\ ).*\\ table\\ %3$d\\ .*
                 | inet6?\\ (?:%1$s|all)\\ .*(?: forwarding\\ off | rp_filter\\ (?:strict|loose) ).*
@@ -105,8 +104,8 @@ public final class KernelMonitor implements AutoCloseable {
     }
 
     /**
-     * Runs the listener, likewise, when somebody else's firewall got a rule or a chain, or their
-     * routing a rule, once in a while.
+     * Runs the listener, likewise, when somebody else's firewall got or lost a rule or a chain, or
+     * their routing got a rule: late on a host where that happens all the time.
      */
     public void onForeignRule(Runnable listener) {
         foreignListeners.add(listener);
@@ -131,10 +130,17 @@ public final class KernelMonitor implements AutoCloseable {
     }
 
     private void hear(boolean foreign, boolean loss) {
-        if (foreign && System.nanoTime() - foreignAfter >= 0) {
-            foreignAfter = System.nanoTime() + FOREIGN_PAUSE.toNanos();
-            foreignListeners.forEach(Runnable::run);
+        if (foreign && foreignDue.compareAndSet(false, true)) {
+            later(
+                    Math.max(SETTLING.toNanos(), foreignPace.take(System.nanoTime())),
+                    () -> {
+                        foreignDue.set(false);
+                        if (!closed) {
+                            foreignListeners.forEach(Runnable::run);
+                        }
+                    });
         }
+
         if (loss) {
             tellSoon();
         }
@@ -183,7 +189,8 @@ public final class KernelMonitor implements AutoCloseable {
             tellSoon();
             for (var line = started.readLine(); line != null; line = started.readLine()) {
                 changes.incrementAndGet();
-                hear(FOREIGN_WAY.matcher(line).matches(), ours.test(line));
+                boolean foreign = FOREIGN_WAY.matcher(line).matches();
+                hear(foreign, foreign || ours.test(line));
             }
             running.remove(started);
         }
@@ -211,23 +218,33 @@ public final class KernelMonitor implements AutoCloseable {
         switch (event.kind()) {
             case FILLED -> {}
             case RULED -> hear(!table.startsWith(FILTER), table.equals(FILTER));
-            case REMOVED -> hear(false, table.equals(FILTER) || table.equals(FILTER + "-hosts"));
+            case UNRULED, REMOVED ->
+                    hear(
+                            event.kind() == NftEvent.Kind.UNRULED && !table.startsWith(FILTER),
+                            table.equals(FILTER) || table.equals(FILTER + "-hosts"));
             case USED_UP -> quotas.getOrDefault(table, () -> {}).run();
         }
     }
 
     private void tellSoon() {
         if (due.compareAndSet(false, true)) {
-            long pause = Math.max(SETTLING.toNanos(), toldAt + PAUSE.toNanos() - System.nanoTime());
-            Thread.ofVirtual()
-                    .name("kernel-news")
-                    .start(() -> {
-                        LockSupport.parkNanos(pause);
+            later(
+                    Math.max(SETTLING.toNanos(), toldAt + PAUSE.toNanos() - System.nanoTime()),
+                    () -> {
                         toldAt = System.nanoTime();
                         due.set(false);
                         tell();
                     });
         }
+    }
+
+    private static void later(long nanos, Runnable news) {
+        Thread.ofVirtual()
+                .name("kernel-news")
+                .start(() -> {
+                    LockSupport.parkNanos(nanos);
+                    news.run();
+                });
     }
 
     private void tell() {

@@ -25,7 +25,9 @@ record NftEvent(Kind kind, String table, int sender) {
         RULED,
         /** A set is new, or elements of one. */
         FILLED,
-        /** Something is gone, be it an element or all. */
+        /** A table, chain or rule is gone. */
+        UNRULED,
+        /** A set is gone, elements of one, or an object. */
         REMOVED,
         /** The kernel says by itself that a quota is used up. */
         USED_UP
@@ -47,8 +49,8 @@ record NftEvent(Kind kind, String table, int sender) {
         return switch (type) {
             case 0, 3, 6 -> Kind.RULED; // NFT_MSG_NEWTABLE, NEWCHAIN, NEWRULE
             case 9, 12 -> Kind.FILLED; // NEWSET, NEWSETELEM
-            case 2, 5, 8, 11, 14, 20 -> Kind.REMOVED; // DEL of these, a set, elements, an object
-            case 26, 27, 28, 29, 30, 31 -> Kind.REMOVED; // DESTROY of the same
+            case 2, 5, 8, 26, 27, 28 -> Kind.UNRULED; // DEL and DESTROY of a table, chain or rule
+            case 11, 14, 20, 29, 30, 31 -> Kind.REMOVED; // the same of a set, elements, an object
             case 18 -> sender == 0 ? Kind.USED_UP : null; // NEWOBJ
             default -> null;
         };

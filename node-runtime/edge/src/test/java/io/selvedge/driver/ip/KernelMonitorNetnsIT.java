@@ -57,9 +57,10 @@ class KernelMonitorNetnsIT {
         try (var kernel = listening()) {
             node.exec("nft -f -", "add element inet selvedge ports { 3 }");
             node.exec("iptables -A FORWARD -j DROP");
+            await().until(() -> foreign.get() == 1);
             node.exec("iptables -F");
 
-            await().until(() -> foreign.get() == 1);
+            await().until(() -> foreign.get() == 2);
             awaitRest(kernel);
             assertThat(changes).hasValue(0);
         }

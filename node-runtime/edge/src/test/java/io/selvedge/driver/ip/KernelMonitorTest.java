@@ -21,6 +21,7 @@ class KernelMonitorTest {
                 "2: cni0: <BROADCAST,MULTICAST> mtu 1500 qdisc noop state DOWN group default",
                 "Deleted 2: cni0    inet 10.1.1.1/24 scope global cni0",
                 "Deleted 7: ipsec0: <POINTOPOINT,UP> mtu 1400 qdisc noop state DOWN",
+                "Deleted 4: veth1@if2: <BROADCAST,UP> mtu 1500 master cni0 state UP ",
                 "inet cni0 forwarding off ",
                 "inet all forwarding off ",
                 "inet cni0 rp_filter strict ",
