@@ -80,7 +80,9 @@ public record NodeDefaults(
     public static final long UPLINK_METRIC = 4278198273L;
 
     static final int EDGE_PRIORITY = 230;
-    static final int PATH_PRIORITY = 210;
+
+    /** Of the rule that leads to {@link #PATH_TABLE}. */
+    public static final int PATH_PRIORITY = 210;
 
     /** Behind the paths, and before the rule of the relay's IKE daemon. */
     public static final int PAST_DAEMON_PRIORITY = 215;

@@ -103,6 +103,11 @@ class HostileHostIT {
                 "ip address add 10.42.7.1/24 dev cni0");
     }
 
+    @Test
+    void theBridgeIsDeletedUnderItsPods() {
+        heals("bridge deleted", "ip link del cni0");
+    }
+
     /** Never thawed: another one takes its place. */
     @Test
     void anIkeDaemonHangs() throws IOException {

@@ -9,6 +9,7 @@ import io.selvedge.plan.IpResource;
 import io.selvedge.plan.NodeDefaults;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 
@@ -113,7 +114,9 @@ record IpBatch(
             }
             case IpResource.PodBridge(var name, var podCidrs) -> {
                 if (!bridges.containsKey(name)) {
-                    first.add("link add dev " + name + " type bridge");
+                    first.add(
+                            "link add dev %s address %s type bridge"
+                                    .formatted(name, mac(podCidrs.first().gateway())));
                 }
                 var gateways =
                         podCidrs.stream()
@@ -196,6 +199,16 @@ record IpBatch(
             // A setting always has some value: another one replaces it, nothing removes it.
             case IpResource.Forwarder _, IpResource.Sysctl _ -> {}
         }
+    }
+
+    /**
+     * A bridge that was given none has that of one of its pods, and another when that ends, which
+     * the others learn only late. A local one, and the same each time.
+     */
+    private static String mac(IpAddress gateway) {
+        var bytes = gateway.bytes().toArray();
+        return "02:53:"
+                + HexFormat.ofDelimiter(":").formatHex(bytes, bytes.length - 4, bytes.length);
     }
 
     private List<String> rules(boolean v6) {

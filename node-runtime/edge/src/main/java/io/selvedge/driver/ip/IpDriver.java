@@ -4,6 +4,7 @@ package io.selvedge.driver.ip;
 
 import io.selvedge.driver.Commands;
 import io.selvedge.driver.Driver;
+import io.selvedge.model.Cidr;
 import io.selvedge.plan.Diff;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.NodeDefaults;
@@ -48,6 +49,9 @@ public final class IpDriver implements Driver<IpResource> {
     private final SortedSet<String> forwarders;
     private final ProbeNamespace probe;
 
+    /** As last observed. */
+    private List<IpResource.PodBridge> bridges = List.of();
+
     /**
      * @param sysctls names of the settings that are looked at; others are, once they were planned
      * @param forwarders names of the devices that have to forward
@@ -75,7 +79,12 @@ public final class IpDriver implements Driver<IpResource> {
         var seen = commands.run(LOOK, "ip", "-j", "-d", "-batch", "-").lines().toList();
         var links = IpListing.objects(seen.getFirst());
         IpListing.devices(links).forEach(found::add);
-        IpListing.podBridges(links).forEach(found::add);
+        bridges = IpListing.podBridges(links).toList();
+        for (var bridge : bridges) {
+            if (new LoosePods(commands).of(bridge, links).isEmpty()) {
+                found.add(bridge);
+            }
+        }
         IpListing.probePods(links).forEach(found::add);
         var routes = IpListing.objects(seen.get(1));
         IpListing.routes(routes).forEach(found::add);
@@ -107,6 +116,11 @@ public final class IpDriver implements Driver<IpResource> {
         var batch = IpBatch.of(withoutReplaced(diff), IpListing.bridges(links));
         batch(batch.first());
         probe(diff);
+        for (var planned : diff.add()) {
+            if (planned.resource() instanceof IpResource.PodBridge pods) {
+                batch(new LoosePods(commands).plugs(pods, links));
+            }
+        }
         batch(batch.rules4(), "-4");
         batch(batch.rules6(), "-6");
         batch(batch.last());
@@ -125,17 +139,32 @@ public final class IpDriver implements Driver<IpResource> {
         }
     }
 
-    /** Another's route among those of paths may go before them, and no probe need show it. */
+    /** Another's route or rule may take packets of some pods alone, and no probe need show it. */
     @Override
     public @Nullable String hindrance() throws IOException {
         var others = new ArrayList<>(intruders("-4"));
         if (IpListing.isV6Known()) {
             others.addAll(intruders("-6"));
         }
-        return others.isEmpty()
-                ? null
-                : "somebody else's route takes packets of pods away: 'ip route del %s table %d' removes it"
-                        .formatted(others.getFirst(), NodeDefaults.PATH_TABLE);
+        if (!others.isEmpty()) {
+            return "somebody else's route takes packets of pods away: 'ip route del %s table %d' removes it"
+                    .formatted(others.getFirst(), NodeDefaults.PATH_TABLE);
+        }
+        for (var pods : bridges) {
+            for (boolean v6 : pods.podCidrs().stream().map(Cidr::isV6).distinct().toList()) {
+                var family = v6 ? "-6" : "-4";
+                var said =
+                        Diversions.first(
+                                pods,
+                                list(family, "-d", "rule", "show"),
+                                list(family, "route", "show"),
+                                v6);
+                if (said != null) {
+                    return said;
+                }
+            }
+        }
+        return null;
     }
 
     /** Without any route there is no such table, which is an error to ip(8), and half an answer. */

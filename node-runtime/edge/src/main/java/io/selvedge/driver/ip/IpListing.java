@@ -58,7 +58,7 @@ final class IpListing {
     }
 
     /** The bridge of pods, if all its addresses are gateways of prefixes. */
-    static Stream<IpResource> podBridges(List<Map<String, Object>> links) {
+    static Stream<IpResource.PodBridge> podBridges(List<Map<String, Object>> links) {
         return links.stream()
                 .filter(link ->
                         text(link, "ifalias").equals(IpDriver.PODS_ALIAS)
@@ -106,6 +106,53 @@ final class IpListing {
                                 IpKeys.cidrs(
                                         text(link, "ifalias")
                                                 .substring(ProbeNamespace.ALIAS.length()))));
+    }
+
+    /**
+     * A veth as the bridge plugin names them.
+     *
+     * @param namespace the id of that of its other end
+     * @param otherEnd the index that this has there
+     */
+    record Cable(String name, long namespace, long otherEnd) {}
+
+    /**
+     * Those that are up, and in no bridge; but not one that is routed to, as other plugins make
+     * them.
+     */
+    static List<Cable> looseCables(List<Map<String, Object>> links) {
+        return links.stream()
+                .filter(link ->
+                        text(link, "ifname").startsWith("veth")
+                                && link.containsKey("link_netnsid")
+                                && !link.containsKey("master")
+                                && list(link, "flags").contains("LOWER_UP")
+                                && globalAddresses(link).findAny().isEmpty())
+                .map(link ->
+                        new Cable(
+                                text(link, "ifname"),
+                                number(link, "link_netnsid"),
+                                number(link, "link_index")))
+                .toList();
+    }
+
+    /** The names of network namespaces by id, from {@code ip -j netns list-id}. */
+    static Map<Long, String> namespaces(List<Map<String, Object>> ids) {
+        return ids.stream()
+                .filter(each -> each.containsKey("name"))
+                .collect(
+                        Collectors.toMap(
+                                each -> number(each, "nsid"),
+                                each -> text(each, "name"),
+                                (one, _) -> one));
+    }
+
+    /** The global addresses of the device with this index. */
+    static Stream<IpAddress> addressesOf(List<Map<String, Object>> links, long index) {
+        return links.stream()
+                .filter(link -> number(link, "ifindex") == index)
+                .flatMap(IpListing::globalAddresses)
+                .map(entry -> IpAddress.parse(text(entry, "local")));
     }
 
     /** All bridges, with their global addresses as {@code 10.42.1.1/24}. */
@@ -309,7 +356,7 @@ final class IpListing {
     }
 
     /** ip(8) leaves the length away for a single address and says "default" for everything. */
-    private static Cidr cidr(String text, @Nullable Object length, boolean v6) {
+    static Cidr cidr(String text, @Nullable Object length, boolean v6) {
         if (text.equals("default")) {
             return Cidr.parse(v6 ? "::/0" : "0.0.0.0/0");
         }
@@ -322,11 +369,11 @@ final class IpListing {
                 : address.asCidr();
     }
 
-    private static String text(Map<String, Object> object, String name) {
+    static String text(Map<String, Object> object, String name) {
         return Objects.toString(object.get(name), "");
     }
 
-    private static long number(Map<String, Object> object, String name) {
+    static long number(Map<String, Object> object, String name) {
         return switch (object.get(name)) {
             case Number number -> number.longValue();
             case String hex when hex.startsWith("0x") -> Long.decode(hex);

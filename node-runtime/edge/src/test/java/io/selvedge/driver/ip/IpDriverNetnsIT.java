@@ -14,6 +14,9 @@ import java.util.List;
 import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class IpDriverNetnsIT extends IpContract {
     private final NetworkNamespace node = NetworkNamespace.create("machine-ip");
@@ -125,6 +128,58 @@ class IpDriverNetnsIT extends IpContract {
         assertThat(node.exec("ip -4 -o address show dev cni0"))
                 .contains("10.244.1.1/24")
                 .doesNotContain("10.42.7.1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"ip link del cni0", "ip link set veth1 nomaster"})
+    void podsThatLostTheBridgeArePluggedInAgainAndNobodyElse(String mishap) throws IOException {
+        reconcile(first());
+        try (var pod = NetworkNamespace.create("machine-pod");
+                var other = NetworkNamespace.create("machine-pod")) {
+            NetworkNamespace.wire(node, "veth1", pod, "eth0");
+            NetworkNamespace.wire(node, "veth2", other, "eth0");
+            pod.exec("ip address add 10.244.1.2/24 dev eth0");
+            other.exec("ip address add 172.17.0.2/24 dev eth0");
+            node.exec("ip link set veth1 master cni0");
+            assertThat(pod.succeeds("ping -c 1 -W 5 10.244.1.1")).isTrue();
+
+            node.exec(mishap);
+            reconcile(first());
+
+            assertStanding(first());
+            assertThat(pod.succeeds("ping -c 1 -W 2 10.244.1.1"))
+                    .as("by the gateway's address that it knows")
+                    .isTrue();
+            assertThat(node.exec("ip -d link show veth1")).contains("hairpin on");
+            assertThat(node.exec("ip link show veth2")).doesNotContain("master");
+        }
+    }
+
+    @Test
+    void theGatewayKeepsItsAddressWhilePodsComeAndGo() throws IOException {
+        reconcile(first());
+        node.exec(
+                "ip link add veth1 address 00:00:00:00:00:01 master cni0 type veth peer name veth2");
+        assertThat(node.exec("ip link show cni0")).contains("02:53:0a:f4:01:01");
+    }
+
+    /** The probe has the last address of its range, and would show none of these. */
+    @ParameterizedTest
+    @CsvSource({
+        "ip rule add to 10.244.2.0/26 lookup main priority 50, 'ip rule show priority 50'",
+        "ip rule add from 10.244.1.7 lookup 77 priority 60, 'ip rule show priority 60'",
+        "ip route add blackhole 10.244.1.0/26, 'ip route del 10.244.1.0/26'",
+        "ip -6 route add blackhole fd44:0:0:1::/80, 'ip -6 route del fd44:0:0:1::/80'"
+    })
+    void whatDivertsSomePodsAloneIsNamed(String command, String named) throws IOException {
+        reconcile(first());
+        node.exec("ip rule add to 198.51.100.0/24 lookup 77 priority 40");
+        node.exec("ip rule add to 10.244.3.0/26 lookup 77 priority 5000");
+        var driver = opened();
+        driver.observe();
+        assertThat(driver.hindrance()).isNull();
+        node.exec(command);
+        assertThat(driver.hindrance()).contains(named);
     }
 
     /** As a pod of another node would reach a pod here. */
