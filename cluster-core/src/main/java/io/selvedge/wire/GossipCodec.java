@@ -38,6 +38,11 @@ public final class GossipCodec {
         return GossipSize.of(message);
     }
 
+    /** By the first byte of an encoded message, which is the tag of its one field. */
+    public static boolean seemsSummary(Bytes message) {
+        return message.size() > 0 && message.toArray()[0] >> 3 == GossipProto.SUMMARY_FIELD_NUMBER;
+    }
+
     public static GossipMessage decode(Bytes bytes) throws MalformedRecord {
         try {
             var proto = GossipProto.parseFrom(bytes.toArray());

@@ -107,6 +107,8 @@ class GoldenBytesTest {
 
         assertThat(GossipCodec.encode(message)).isEqualTo(golden);
         assertThat(GossipCodec.decode(golden)).isEqualTo(message);
+        assertThat(GossipCodec.seemsSummary(golden))
+                .isEqualTo(message instanceof GossipMessage.Summary);
         assertThat(GossipCodec.size(message)).isEqualTo(golden.size());
     }
 

@@ -48,4 +48,13 @@ public final class SignedDatagram {
         var body = envelope.open(verifier);
         return body == null ? null : GossipCodec.decode(body);
     }
+
+    /** Whether it claims to begin a conversation; nothing is proven, and nothing decoded. */
+    public static boolean seemsToOpen(Bytes datagram) {
+        try {
+            return GossipCodec.seemsSummary(GossipCodec.decodeDatagram(datagram).body());
+        } catch (MalformedRecord garbage) {
+            return false;
+        }
+    }
 }

@@ -11,6 +11,7 @@ import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.selvedge.fabric.gossip.GossipSettings;
+import io.selvedge.fabric.gossip.SignedDatagram;
 import io.selvedge.fabric.index.RecordSet;
 import io.selvedge.fabric.node.FabricEffect;
 import io.selvedge.fabric.node.FabricInput;
@@ -73,8 +74,8 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
 
     public sealed interface Command {}
 
-    /** A datagram from a fabric address. */
-    record Incoming(IpAddress from, Bytes datagram) implements Command {}
+    /** A datagram from a fabric address, and when it came, by {@link #millis}. */
+    record Incoming(IpAddress from, Bytes datagram, long at) implements Command {}
 
     /** What somebody on the LAN announced. */
     private record Overheard(Bytes announcement) implements Command {}
@@ -279,7 +280,7 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
                                 if (!rates.take(from, datagram.size(), clock.instant())) {
                                     datagrams.shed();
                                 } else if (datagrams.enter(from, datagram.size())) {
-                                    actor.tell(new Incoming(from, datagram));
+                                    actor.tell(new Incoming(from, datagram, millis()));
                                 }
                             },
                             board.faults());
@@ -290,6 +291,11 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
     private Behavior<Command> onDatagram(Incoming in) throws IOException {
         datagrams.leave(in.from(), in.datagram().size());
         traffic.received(in.datagram());
+        if (datagrams.isTooLate(
+                Duration.ofMillis(millis() - in.at()),
+                () -> SignedDatagram.seemsToOpen(in.datagram()))) {
+            return this;
+        }
         return turn(new FabricInput.Datagram(in.from(), in.datagram()));
     }
 

@@ -3,8 +3,10 @@
 package io.selvedge.node.fabric;
 
 import io.selvedge.node.status.Backlog;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 
 /**
  * Counts what waits in a mailbox, so that it stays bounded and no sender takes the room of another.
@@ -20,6 +22,9 @@ final class MailboxQuota<S> {
 
     /** What a message takes on the heap beside its bytes, about. */
     private static final int OVERHEAD = 256;
+
+    private static final Duration LATE = Duration.ofMillis(500);
+    private static final Duration STALE = Duration.ofSeconds(10);
 
     private final Map<S, Integer> waiting = new HashMap<>();
     private int bytes;
@@ -53,6 +58,24 @@ final class MailboxQuota<S> {
         waiting.computeIfPresent(from, (_, known) -> known > cost ? known - cost : null);
         bytes = Math.max(0, bytes - cost);
         messages = Math.max(0, messages - 1);
+    }
+
+    /**
+     * Whether a message that has left is shed after all. Who is behind begins no conversation, so
+     * that those which have begun come to their end; an answer to what was asked long ago would
+     * only be followed by more questions.
+     *
+     * @param opens whether it begins one
+     */
+    synchronized boolean isTooLate(Duration waited, BooleanSupplier opens) {
+        boolean late =
+                backlog().isLong()
+                        && waited.compareTo(LATE) > 0
+                        && (waited.compareTo(STALE) > 0 || opens.getAsBoolean());
+        if (late) {
+            shed();
+        }
+        return late;
     }
 
     synchronized Backlog backlog() {

@@ -8,4 +8,9 @@ package io.selvedge.node.status;
  * @param length how many wait
  * @param shed how many found no room since the queue was made
  */
-public record Backlog(long length, long shed) {}
+public record Backlog(long length, long shed) {
+    /** Whether more wait than do by chance. */
+    public boolean isLong() {
+        return length >= 16;
+    }
+}

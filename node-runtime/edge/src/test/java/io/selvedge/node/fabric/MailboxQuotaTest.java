@@ -5,6 +5,7 @@ package io.selvedge.node.fabric;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.node.status.Backlog;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /** A flood neither fills the heap nor takes the room of others (I4). */
@@ -59,5 +60,21 @@ class MailboxQuotaTest {
             entered += inbox.enter(sender, SIZE) ? 1 : 0;
         }
         return entered;
+    }
+
+    @Test
+    void whoIsBehindEndsConversationsBeforeItBeginsOthers() {
+        var behind = new MailboxQuota<String>();
+        var second = Duration.ofSeconds(1);
+        assertThat(behind.isTooLate(Duration.ofMinutes(1), () -> true)).as("few wait").isFalse();
+        for (int i = 0; i < 20; i++) {
+            behind.enter("edge" + i, 100);
+        }
+
+        assertThat(behind.isTooLate(Duration.ZERO, () -> true)).isFalse();
+        assertThat(behind.isTooLate(second, () -> false)).isFalse();
+        assertThat(behind.isTooLate(second, () -> true)).isTrue();
+        assertThat(behind.isTooLate(Duration.ofMinutes(1), () -> false)).isTrue();
+        assertThat(behind.takeOverrun()).isEqualTo(2);
     }
 }
