@@ -23,6 +23,7 @@ import io.selvedge.membership.Tenant;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /**
@@ -43,6 +44,7 @@ public final class Auditing implements Tenant {
     private static final Duration HEAD_START = Duration.ofSeconds(3);
 
     private final Journal journal;
+    private final BooleanSupplier waits;
 
     /** A slice of a kind's events. */
     record Source(EntityKind kind, Slice slice) {
@@ -57,7 +59,15 @@ public final class Auditing implements Tenant {
     }
 
     public Auditing(Journal journal) {
+        this(journal, () -> false);
+    }
+
+    /**
+     * @param waits whether there is more important work yet; asked until it first says no
+     */
+    public Auditing(Journal journal, BooleanSupplier waits) {
         this.journal = journal;
+        this.waits = waits;
     }
 
     @Override
@@ -67,15 +77,22 @@ public final class Auditing implements Tenant {
 
     @Override
     public void moveIn(ActorSystem system) {
-        Cluster.get(system)
-                .registerOnMemberUp(() -> {
-                    var _ =
-                            system.scheduler()
-                                    .scheduleOnce(
-                                            HEAD_START,
-                                            () -> start(Adapter.toTyped(system)),
-                                            system.dispatcher());
-                });
+        Cluster.get(system).registerOnMemberUp(() -> startLater(system));
+    }
+
+    private void startLater(ActorSystem system) {
+        var _ =
+                system.scheduler()
+                        .scheduleOnce(
+                                HEAD_START,
+                                () -> {
+                                    if (waits.getAsBoolean()) {
+                                        startLater(system);
+                                    } else {
+                                        start(Adapter.toTyped(system));
+                                    }
+                                },
+                                system.dispatcher());
     }
 
     private void start(akka.actor.typed.ActorSystem<?> system) {

@@ -166,14 +166,7 @@ public final class CloudAuthority implements NodeAuthority {
                             InstantSource.system(),
                             () -> present(api.seen().get(), told.get()),
                             api.inquiry());
-            var tenant =
-                    entities.sharding()
-                            .and(new Auditing(journal))
-                            .and(doors(parts, tls, audit, journal));
             var status = parts.folders() == null ? null : status(parts.folders(), api);
-            if (status != null) {
-                tenant = tenant.and(new SingleDuty("kubernetes-status", status::writes));
-            }
             var feed =
                     parts.folders() == null
                             ? null
@@ -190,6 +183,13 @@ public final class CloudAuthority implements NodeAuthority {
                                     });
             if (feed != null) {
                 gathered.tell(feed::published);
+            }
+            var tenant =
+                    entities.sharding()
+                            .and(new Auditing(journal, () -> feed != null && feed.isBeginning()))
+                            .and(doors(parts, tls, audit, journal));
+            if (status != null) {
+                tenant = tenant.and(new SingleDuty("kubernetes-status", status::writes));
             }
             return new CloudAuthority(journal, entities, tenant, audit, feed);
         } catch (JournalException refused) {

@@ -52,6 +52,9 @@ final class FolderFeed implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FolderFeed.class);
     private static final Duration BEAT = Duration.ofMinutes(1);
 
+    /** For so long at most all else waits for the first grants: a starved machine takes minutes. */
+    private static final Duration BEGINNING = Duration.ofMinutes(3);
+
     /** Short, as whoever gets no answer has waited for it already, and others wait for this. */
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
@@ -176,7 +179,7 @@ final class FolderFeed implements AutoCloseable {
 
     /** Whether entities are being told what is wanted for the first time, and not for long yet. */
     boolean isBeginning() {
-        return coming != null && fulfilled == null && running() < BEAT.toNanos();
+        return coming != null && fulfilled == null && running() < BEGINNING.toNanos();
     }
 
     boolean isOnDuty() {

@@ -66,6 +66,7 @@ final class ClusterStarter implements AutoCloseable {
     private final NodeSettings settings;
     private final Identity identity;
     private final StatusBoard board;
+    private final BooleanSupplier busy;
     private final LastInLine turn;
     private final ChangeLog changes = new ChangeLog(System::nanoTime);
     private final Inquiry inquiry;
@@ -92,7 +93,8 @@ final class ClusterStarter implements AutoCloseable {
         this.settings = settings;
         this.identity = identity;
         this.board = board;
-        this.turn = new LastInLine(busy, board::paths, PATIENCE);
+        this.busy = busy;
+        this.turn = new LastInLine(busy, this::paths, PATIENCE);
         this.inquiry = new Inquiry(board, changes, this::askNode, pods, this::absent);
         this.certificate =
                 new OwnCertificate(
@@ -100,6 +102,23 @@ final class ClusterStarter implements AutoCloseable {
                         key -> believed().trust().isUnlimited(key),
                         board.faults());
         certificate.watch();
+    }
+
+    /**
+     * More are to come while neighbours hold other records, or a Community lists members of whom
+     * nothing is known.
+     */
+    private StatusBoard.Paths paths() {
+        var view = believed();
+        boolean known =
+                view.communities().entrySet().stream()
+                        .filter(each -> view.isMember(identity.subject(), each.getKey()))
+                        .allMatch(each ->
+                                view.members(each.getKey())
+                                        .equals(each.getValue().payload().members()));
+        var paths = board.paths();
+        return new StatusBoard.Paths(
+                paths.peers(), paths.complete() && known && board.fabric().inSync());
     }
 
     /** Nothing asks before there was a first {@link #update}. */
@@ -156,10 +175,19 @@ final class ClusterStarter implements AutoCloseable {
 
     private CompletionStage<Receipt> hand(Subject node, ReportMessage.FromNode message) {
         var open = authority;
-        return open == null
+        if (open == null) {
+            return CompletableFuture.failedFuture(
+                    new IllegalStateException("the authority's journal is not open yet"));
+        }
+        return isGossipBehind() && busy.getAsBoolean()
                 ? CompletableFuture.failedFuture(
-                        new IllegalStateException("the authority's journal is not open yet"))
+                        new IllegalStateException("gossip is behind, and goes first"))
                 : open.reports().hand(node, message);
+    }
+
+    private boolean isGossipBehind() {
+        var gossip = board.backlogs().get("gossip");
+        return gossip != null && gossip.isLong();
     }
 
     /** Never waits for a journal. */

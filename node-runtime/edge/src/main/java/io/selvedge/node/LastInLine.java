@@ -3,6 +3,7 @@
 package io.selvedge.node;
 
 import io.selvedge.node.status.StatusBoard.Paths;
+import io.selvedge.paths.PeerPath.Way;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -17,20 +18,37 @@ import java.util.function.Supplier;
  * @param patience for how long they have to
  */
 record LastInLine(BooleanSupplier busy, Supplier<Paths> paths, Duration patience) {
-    /** Of all waiting: paths may come and go for ever. */
+    /** Of waiting without a path more: they may come and go for ever. */
     private static final int PATIENCES_MAX = 12;
+
+    /** Peers for which paths have to stay as they are for one patience more. */
+    private static final int PEERS = 8;
 
     /** Returns when it is the caller's turn, or the thread was interrupted. */
     void await() {
         var before = paths.get();
-        boolean more = true;
-        for (int i = 0; i < PATIENCES_MAX && more && busy.getAsBoolean(); i++) {
+        long most = 0;
+        int calm = 0;
+        for (int vain = 0;
+                vain < PATIENCES_MAX
+                        && calm <= before.peers().size() / PEERS
+                        && busy.getAsBoolean()
+                        && !Thread.currentThread().isInterrupted();
+                vain++) {
             LockSupport.parkNanos(this, patience.toNanos());
             var now = paths.get();
-            more =
-                    (!now.equals(before) || !now.complete())
-                            && !Thread.currentThread().isInterrupted();
+            calm = now.equals(before) && now.complete() ? calm + 1 : 0;
+            if (direct(now) > most) {
+                most = direct(now);
+                vain = 0;
+            }
             before = now;
         }
+    }
+
+    private static long direct(Paths paths) {
+        return paths.peers().values().stream()
+                .filter(path -> path.way() == Way.DIRECT || path.way() == Way.LAN)
+                .count();
     }
 }

@@ -44,6 +44,20 @@ class LastInLineTest {
         assertThat(looks).isBetween(10, 20);
     }
 
+    @Test
+    void manyPathsAreWaitedForAsLongAsMoreComeAndThenLonger() {
+        new LastInLine(() -> true, () -> many(Math.min(++looks, 20)), Duration.ofNanos(1)).await();
+        assertThat(looks).isEqualTo(23);
+    }
+
+    private static Paths many(int count) {
+        var peers = new TreeMap<String, PeerPath>();
+        for (int i = 0; i < count; i++) {
+            peers.put("edge" + i, paths(0, true).peers().get("edge1"));
+        }
+        return new Paths(peers, true);
+    }
+
     private void await(BooleanSupplier busy, Paths... seen) {
         var coming = new ArrayDeque<>(List.of(seen));
         new LastInLine(

@@ -321,7 +321,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         sizes.retain(healths.keySet());
         tryConnections(current);
         searchReasons(current);
-        searches.endRound();
+        searches.endRound(healths.size());
         parts.board().leave(new StatusBoard.Tunnels(healths));
         tellOfPeers(current, healths);
         return this;

@@ -30,6 +30,9 @@ final class Searches {
 
     private static final long BUSY_MILLIS = 10_000;
 
+    /** For each so many peers it rests once more: of many, some are always silent. */
+    private static final int PEERS = 4;
+
     private final Executor owner;
     private final BooleanSupplier busy;
     private final LongSupplier millis;
@@ -72,14 +75,19 @@ final class Searches {
         wishes.add(new Wish(urgent, last, () -> search(begin.get(), taken)));
     }
 
-    /** Ends a round: begins the search whose turn it is, if one may begin. */
-    void endRound() {
-        wishes.stream().min(Wish.TURN).filter(this::mayBegin).ifPresent(next -> next.begin().run());
+    /** Ends a round among so many peers: begins the search whose turn it is, if one may begin. */
+    void endRound(int peers) {
+        wishes.stream()
+                .min(Wish.TURN)
+                .filter(next -> mayBegin(next, peers))
+                .ifPresent(next -> next.begin().run());
         wishes.clear();
     }
 
-    private boolean mayBegin(Wish next) {
-        long rest = next.urgent() ? URGENT_BUSY_MILLIS : BUSY_MILLIS;
+    private boolean mayBegin(Wish next, int peers) {
+        long rest =
+                (next.urgent() ? URGENT_BUSY_MILLIS : BUSY_MILLIS)
+                        * Math.clamp(peers / PEERS, 1, 4);
         return !searching && (millis.getAsLong() - searchedAt >= rest || !busy.getAsBoolean());
     }
 

@@ -60,6 +60,11 @@ public final class Alertness {
         return period;
     }
 
+    /** Whether this alert began on a busy machine. */
+    synchronized boolean isSlowed() {
+        return period > PERIOD_MILLIS;
+    }
+
     /** Notes that a prober watches so many addresses more, or fewer. */
     synchronized void count(int more) {
         addresses += more;

@@ -51,6 +51,9 @@ public final class FpingProber implements Prober {
 
     private static final Pattern ROUND_TRIP = Pattern.compile(" bytes, (\\d+(?:\\.\\d+)?) ms");
 
+    /** How many times more rarely a busy machine asks many of pods' way. */
+    private static final int SPARING = 4;
+
     /** Answers that end a doubt. */
     private static final int PROVEN = 10;
 
@@ -106,7 +109,7 @@ public final class FpingProber implements Prober {
             return List.of(
                     "--count=" + Alertness.PROBES,
                     "--period=" + periodMillis,
-                    "--timeout=" + Math.max(500, 5 * periodMillis));
+                    "--timeout=" + Math.clamp(5L * periodMillis, 500, 7_500));
         }
     }
 
@@ -264,7 +267,7 @@ public final class FpingProber implements Prober {
                     LockSupport.park(this);
                 } else if (!(fast.isEmpty()
                         ? read(use.pace(), calmly, false)
-                        : read(Use.fast(alertness.periodMillis()), fast, true))) {
+                        : read(Use.fast(fastMillis()), fast, true))) {
                     LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(1));
                 } else if (fast.isEmpty() && use.isEachAnew() && !woken) {
                     LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(use.periodMillis));
@@ -281,6 +284,12 @@ public final class FpingProber implements Prober {
                     answers.containsKey(address)
                             || lost.getOrDefault(address, 0) < Proofs.MISSED_DEAD;
             return undecided && prolonged.add(address);
+        }
+
+        /** No path hangs on those of pods' way, and by the relay they cost a connector, too. */
+        private int fastMillis() {
+            boolean spares = use == Use.HEALTH && all.size() > MANY && alertness.isSlowed();
+            return (spares ? SPARING : 1) * alertness.periodMillis();
         }
 
         /** Paths are compared with each other, so all of them are asked at one pace. */

@@ -29,7 +29,7 @@ class SearchesTest {
 
     private void search(Searches.Search<String> search) throws InterruptedException {
         searches.want(true, Searches.NEVER, () -> search, found::add);
-        searches.endRound();
+        searches.endRound(1);
         Objects.requireNonNull(owned.poll(10, TimeUnit.SECONDS), "nothing came of it").run();
     }
 }
