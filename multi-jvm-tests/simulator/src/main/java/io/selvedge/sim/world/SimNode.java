@@ -135,14 +135,13 @@ public final class SimNode {
         guarded(begun::start);
     }
 
-    /**
-     * The process ends some steps from now; an idle one at once, for it takes steps all the time.
-     */
+    /** The process ends some steps from now; one that rests takes a step within a second. */
     void crashAfter(int steps, boolean reboot) {
         if (isOn()) {
             rebootsWhenCrashed = reboot;
             fuse.light(steps);
             store.endAfter(steps);
+            later(900, fuse::step);
         }
     }
 
