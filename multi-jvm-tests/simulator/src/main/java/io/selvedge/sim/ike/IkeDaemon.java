@@ -410,9 +410,9 @@ public final class IkeDaemon {
     }
 
     /** Where the association's packets come out now; null when they do not. */
-    public Underlay.@Nullable Way landing(Sa sa) {
+    public Underlay.@Nullable Way landing(Sa sa, boolean sent) {
         return underlay.addressOf(node).equals(sa.local)
-                ? underlay.wayNow(node, port, sa.remote)
+                ? underlay.wayNow(node, port, sa.remote, sent)
                 : null;
     }
 

@@ -165,9 +165,13 @@ public final class Underlay {
         }
     }
 
-    /** The way of a datagram if no fault befalls it; null when there is none. */
-    public @Nullable Way wayNow(int node, int port, Spot to) {
-        var way = way(node, port, to, false);
+    /**
+     * The way of a datagram if no fault befalls it; null when there is none.
+     *
+     * @param sent whether it is more than thought of, and so keeps its NAT open
+     */
+    public @Nullable Way wayNow(int node, int port, Spot to, boolean sent) {
+        var way = way(node, port, to, sent);
         return way == null || isCut(node, way.node()) ? null : way;
     }
 

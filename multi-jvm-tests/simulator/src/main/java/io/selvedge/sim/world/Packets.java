@@ -126,7 +126,7 @@ public final class Packets {
         if (counts) {
             daemon.countOut(sa, packet);
         }
-        var landing = daemon.landing(sa);
+        var landing = daemon.landing(sa, counts);
         if (landing == null || !machines.get(landing.node()).isOn()) {
             return -1;
         }
