@@ -33,6 +33,8 @@ final class Diversions {
                         .map(route -> cidr(text(route, "dst"), null, v6))
                         .toList();
         var own = List.copyOf(pods.podCidrs());
+        // The node has these on its own device, too, and IPv6 has a route for each address.
+        var gateways = own.stream().map(each -> each.gateway().asCidr()).toList();
         var ip = v6 ? "ip -6" : "ip";
         var byRule =
                 rules.stream()
@@ -50,6 +52,7 @@ final class Diversions {
                                 !isOurs(route)
                                         && !text(route, "dev").equals(pods.name())
                                         && isPart(route, "dst", own, v6))
+                        .filter(route -> !gateways.contains(cidr(text(route, "dst"), null, v6)))
                         .map(route ->
                                 "somebody else's route takes packets for this node's pods away: '%s route del %s' removes it"
                                         .formatted(ip, text(route, "dst")));

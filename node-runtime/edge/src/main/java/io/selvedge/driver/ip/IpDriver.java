@@ -118,7 +118,7 @@ public final class IpDriver implements Driver<IpResource> {
         probe(diff);
         for (var planned : diff.add()) {
             if (planned.resource() instanceof IpResource.PodBridge pods) {
-                batch(new LoosePods(commands).plugs(pods, links));
+                new LoosePods(commands).plugIn(pods, links);
             }
         }
         batch(batch.rules4(), "-4");

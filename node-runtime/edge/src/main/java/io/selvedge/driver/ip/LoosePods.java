@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * Pods whose cable is in no bridge, for somebody pulled it or deleted the bridge: no runtime looks
@@ -15,14 +16,14 @@ import java.util.Map;
  * when its other end has an address of our pods.
  */
 record LoosePods(Commands commands) {
-    /** The names of their cables, among those of {@code ip -j -d address show}. */
-    List<String> of(PodBridge bridge, List<Map<String, Object>> links) throws IOException {
+    /** Their namespaces by cable, among the devices of {@code ip -j -d address show}. */
+    Map<String, String> of(PodBridge bridge, List<Map<String, Object>> links) throws IOException {
         var loose = IpListing.looseCables(links);
         if (loose.isEmpty()) {
-            return List.of();
+            return Map.of();
         }
         var names = IpListing.namespaces(list("netns", "list-id"));
-        var ours = new ArrayList<String>();
+        var ours = new TreeMap<String, String>();
         for (var cable : loose) {
             var pod = names.get(cable.namespace());
             if (pod != null
@@ -30,20 +31,36 @@ record LoosePods(Commands commands) {
                             .anyMatch(address ->
                                     bridge.podCidrs().stream()
                                             .anyMatch(cidr -> cidr.contains(address)))) {
-                ours.add(cable.name());
+                ours.put(cable.name(), pod);
             }
         }
         return ours;
     }
 
-    /** Lines for {@code ip -batch} that plug them in as the bridge plugin did. */
-    List<String> plugs(PodBridge bridge, List<Map<String, Object>> links) throws IOException {
-        var lines = new ArrayList<String>();
-        for (var cable : of(bridge, links)) {
-            lines.add("link set dev %s master %s".formatted(cable, bridge.name()));
-            lines.add("link set dev %s type bridge_slave hairpin on".formatted(cable));
+    /**
+     * As the bridge plugin did; and they ask anew for their gateway, which may be another bridge.
+     * One that has ended is left alone.
+     */
+    void plugIn(PodBridge bridge, List<Map<String, Object>> links) throws IOException {
+        for (var loose : of(bridge, links).entrySet()) {
+            var lines =
+                    "link set dev %1$s master %2$s\nlink set dev %1$s type bridge_slave hairpin on\n"
+                            .formatted(loose.getKey(), bridge.name());
+            commands.attempt(Map.of(), lines, List.of("ip", "-batch", "-"));
+            for (var cidr : bridge.podCidrs()) {
+                commands.attempt(
+                        Map.of(),
+                        "",
+                        List.of(
+                                "ip",
+                                "-n",
+                                loose.getValue(),
+                                "neighbour",
+                                "flush",
+                                "to",
+                                cidr.gateway().toString()));
+            }
         }
-        return lines;
     }
 
     /** Nothing of a pod that has ended meanwhile. */

@@ -141,6 +141,8 @@ class IpDriverNetnsIT extends IpContract {
             pod.exec("ip address add 10.244.1.2/24 dev eth0");
             other.exec("ip address add 172.17.0.2/24 dev eth0");
             node.exec("ip link set veth1 master cni0");
+            node.exec(
+                    "ip link set cni0 address 02:00:00:00:00:07"); // as when the plugin came first
             assertThat(pod.succeeds("ping -c 1 -W 5 10.244.1.1")).isTrue();
 
             node.exec(mishap);
@@ -148,7 +150,7 @@ class IpDriverNetnsIT extends IpContract {
 
             assertStanding(first());
             assertThat(pod.succeeds("ping -c 1 -W 2 10.244.1.1"))
-                    .as("by the gateway's address that it knows")
+                    .as("whatever MAC the gateway had")
                     .isTrue();
             assertThat(node.exec("ip -d link show veth1")).contains("hairpin on");
             assertThat(node.exec("ip link show veth2")).doesNotContain("master");
@@ -175,6 +177,7 @@ class IpDriverNetnsIT extends IpContract {
         reconcile(first());
         node.exec("ip rule add to 198.51.100.0/24 lookup 77 priority 40");
         node.exec("ip rule add to 10.244.3.0/26 lookup 77 priority 5000");
+        node.exec("ip address replace fd44:0:0:1::1/128 dev selvedge0 nodad");
         var driver = opened();
         driver.observe();
         assertThat(driver.hindrance()).isNull();
