@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,11 +19,11 @@ final class ConnectorWatch {
     /** Answers of another since its last: then a connector is silent. */
     static final int MISSES = 6;
 
-    /** Of so many answers of a flawless other, a connector must have given three quarters. */
-    static final int WINDOW = 40;
+    /** So many of its last probes are remembered. */
+    private static final int WINDOW = 40;
 
-    /** For how long a run of misses is remembered. */
-    private static final long ROUGH_MILLIS = 30_000;
+    /** Lost of these, where another lost none: then a connector loses probes. */
+    private static final int LOSSY = WINDOW / 3;
 
     /** Two answers may pass each other, and one probe may be lost anywhere. */
     private static final int CHANCE = 2;
@@ -38,16 +39,23 @@ final class ConnectorWatch {
         /** By the other's address, how often it answered since this did. */
         private final Map<IpAddress, Integer> missed = new HashMap<>();
 
-        private int rough;
-        private long roughAt;
+        /** A bit for each probe, the last one lowest: set where it was lost. */
+        private long losses;
+
         private long soundSince = NEVER;
         private long answeredAt = NEVER / 2;
-        private int answers;
-        private boolean lossy;
 
-        /** Its longest run of misses of late. */
-        int roughness(long now) {
-            return now - roughAt < ROUGH_MILLIS ? rough : 0;
+        void note(boolean lost) {
+            losses = (losses << 1 | (lost ? 1 : 0)) & ((1L << WINDOW) - 1);
+        }
+
+        int lost() {
+            return Long.bitCount(losses);
+        }
+
+        /** What a witness loses itself is the uplink's doing, and may hit others harder. */
+        boolean losesMore(int least, Course witness) {
+            return lost() >= least + 3 * witness.lost();
         }
 
         int behind() {
@@ -60,11 +68,7 @@ final class ConnectorWatch {
         if (!courses.keySet().equals(connectors)) {
             courses.keySet().retainAll(connectors);
             connectors.forEach(address -> courses.computeIfAbsent(address, _ -> new Course()));
-            for (var course : courses.values()) {
-                course.missed.keySet().retainAll(connectors);
-                course.answers = 0;
-                course.lossy = false;
-            }
+            courses.values().forEach(course -> course.missed.keySet().retainAll(connectors));
         }
     }
 
@@ -74,57 +78,53 @@ final class ConnectorWatch {
         if (own == null) {
             return false;
         }
-        var others =
-                courses.entrySet().stream()
-                        .filter(each -> !each.getKey().equals(address))
-                        .map(Map.Entry::getValue)
-                        .toList();
-        int run = own.soundSince == NEVER ? 0 : own.behind();
         own.missed.clear();
-        if (run > 0 && run >= own.roughness(now)) {
-            own.rough = run;
-            own.roughAt = now;
-        }
-        if (own.soundSince == NEVER
-                || others.stream().anyMatch(other -> run > other.roughness(now))) {
+        own.note(false);
+        if (own.soundSince == NEVER) {
             own.soundSince = now;
         }
         if (now - own.answeredAt >= APART_MILLIS) {
-            others.forEach(other -> other.missed.merge(address, 1, Integer::sum));
+            others(own).forEach(other -> other.missed.merge(address, 1, Integer::sum));
         }
         own.answeredAt = now;
-        if (++own.answers >= WINDOW) {
-            own.lossy = false;
-            for (var other : others) {
-                other.lossy = own.roughness(now) == 0 && 4 * other.answers < 3 * WINDOW;
-                other.soundSince =
-                        other.lossy && other.soundSince != NEVER ? now : other.soundSince;
+        return courses.keySet().stream().anyMatch(each -> fault(each) != null);
+    }
+
+    /** Notes that no answer came in time. Before its first, a connector may only have begun. */
+    void missed(IpAddress address, long now) {
+        var own = courses.get(address);
+        if (own != null && own.soundSince != NEVER) {
+            own.note(true);
+            if (others(own).anyMatch(other -> own.losesMore(CHANCE + 1, other))) {
+                own.soundSince = now;
             }
-            courses.values().forEach(course -> course.answers = 0);
         }
-        return courses.keySet().stream().anyMatch(each -> fault(each, now) != null);
+    }
+
+    private Stream<Course> others(Course own) {
+        return courses.values().stream().filter(other -> !other.equals(own));
     }
 
     /** What speaks against a connector; null for nothing. */
-    @Nullable String fault(IpAddress address, long now) {
+    @Nullable String fault(IpAddress address) {
         var own = courses.get(address);
         if (own == null) {
             return null;
         }
         for (var witness : own.missed.entrySet()) {
-            if (witness.getValue()
-                    >= MISSES
-                            + 2
-                                    * Objects.requireNonNull(courses.get(witness.getKey()))
-                                            .roughness(now)) {
+            int lost = Objects.requireNonNull(courses.get(witness.getKey())).lost();
+            if (witness.getValue() >= MISSES + 2 * lost) {
                 return "silent, while another connector answers";
             }
         }
         boolean outdone =
-                own.lossy
-                        && courses.values().stream()
-                                .anyMatch(other -> !other.lossy && other.behind() == 0);
-        return outdone ? "it loses probes, while another connector loses none" : null;
+                Long.numberOfTrailingZeros(own.losses) < MISSES
+                        && others(own)
+                                .anyMatch(other ->
+                                        other.soundSince != NEVER
+                                                && other.behind() == 0
+                                                && own.losesMore(LOSSY, other));
+        return outdone ? "it loses probes, while another connector loses hardly any" : null;
     }
 
     /** Whether it has answered at all. */
@@ -139,7 +139,6 @@ final class ConnectorWatch {
         return own != null
                 && own.soundSince != NEVER
                 && own.behind() == 0
-                && !own.lossy
                 && now - own.soundSince >= millis;
     }
 }

@@ -57,6 +57,10 @@ final class Failover {
         return watch.answered(connector, now);
     }
 
+    void missed(IpAddress connector, long now) {
+        watch.missed(connector, now);
+    }
+
     /**
      * @param connectors those with a second child, best first
      */
@@ -101,7 +105,7 @@ final class Failover {
                         ? known
                         : new Course(holds, now, known == null ? PROOF_MILLIS : known.proof());
         courses.put(connector.name(), course);
-        var fault = watch.fault(connector.address(), now);
+        var fault = watch.fault(connector.address());
         if (!holds
                 || fault == null
                 || (!watch.isHeard(connector.address())

@@ -249,6 +249,11 @@ public final class PathLogic {
         return relays.failover().answered(connector, now);
     }
 
+    /** Notes that one of {@link Steps#watched} did not answer in time. */
+    public void missed(IpAddress connector, long now) {
+        relays.failover().missed(connector, now);
+    }
+
     /** Notes an answer of one of {@link Errands#reflectors}; true when the next step is due now. */
     public boolean reflected(Reflection seen) {
         return mappings.reflected(seen);

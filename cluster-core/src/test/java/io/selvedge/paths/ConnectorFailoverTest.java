@@ -28,6 +28,8 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ConnectorFailoverTest {
     private static final Predicate<String> ALL = Set.of("node0", "node2")::contains;
@@ -93,6 +95,32 @@ class ConnectorFailoverTest {
         assertThat(edge.done()).isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {10, 25, 45, 70})
+    void n7_anUplinkThatBeginsToLoseHardlyEverCondemnsAnybody(int percent) {
+        var mistaken =
+                IntStream.range(0, 500)
+                        .filter(_ -> {
+                            var edge = settled();
+                            run(edge, 10_000, ALL, _ -> random.nextInt(100) >= percent);
+                            return !edge.done().isEmpty();
+                        });
+        assertThat(mistaken.count()).isLessThanOrEqualTo(2);
+    }
+
+    @Test
+    void n7_aConnectorThatLosesMuchIsLeftThoughTheOtherHasJustStalled() {
+        var edge = settled();
+        run(edge, (ConnectorWatch.MISSES - 2) * PlayedEdge.STEP, ALL, edge.best()::equals);
+        var count = new AtomicInteger();
+        run(
+                edge,
+                5_000,
+                ALL,
+                name -> !name.equals(edge.best()) || count.incrementAndGet() % 2 == 0);
+        assertThat(edge.takes()).isNotIn(edge.best(), "none");
+    }
+
     @Test
     void n7_answersThatAReturningConnectorGivesAtOnceCondemnNoOther() {
         var sound = Fabrics.underlay(0);
@@ -104,7 +132,7 @@ class ConnectorFailoverTest {
         IntStream.rangeClosed(0, ConnectorWatch.MISSES)
                 .forEach(late -> watch.answered(slow, 40 + late));
 
-        assertThat(watch.fault(sound, 50)).isNull();
+        assertThat(watch.fault(sound)).isNull();
     }
 
     @Test

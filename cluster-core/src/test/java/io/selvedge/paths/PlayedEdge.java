@@ -3,13 +3,16 @@
 package io.selvedge.paths;
 
 import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.plan.Connectors;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -23,10 +26,14 @@ import org.jspecify.annotations.Nullable;
 final class PlayedEdge {
     static final long STEP = 80;
 
+    /** Until a probe counts as missed. */
+    private static final long TIMEOUT = 500;
+
     private final PathLogic logic = new PathLogic(new ProbeLog());
     private final Plan plan;
     private final Map<String, Association> standing = new TreeMap<>();
     private final List<PathAction> done = new ArrayList<>();
+    private final Deque<Map.Entry<Long, IpAddress>> unanswered = new ArrayDeque<>();
     private @Nullable Steps last;
     private long numbers;
 
@@ -42,11 +49,17 @@ final class PlayedEdge {
      */
     void step(long now, Predicate<String> up, Predicate<String> answers) {
         boolean due = last == null || now % (12 * STEP) == 0;
+        while (!unanswered.isEmpty() && unanswered.getFirst().getKey() <= now) {
+            logic.missed(unanswered.removeFirst().getValue(), now);
+        }
         for (var peer : plan.peers().values()) {
-            if (last != null
-                    && last.watched().contains(peer.address())
-                    && answers.test(peer.name())) {
+            if (last == null || !last.watched().contains(peer.address())) {
+                continue;
+            }
+            if (answers.test(peer.name())) {
                 due |= logic.watched(peer.address(), now);
+            } else {
+                unanswered.add(Map.entry(now + TIMEOUT, peer.address()));
             }
         }
         while (due) {

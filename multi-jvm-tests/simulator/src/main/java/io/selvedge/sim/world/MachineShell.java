@@ -77,20 +77,20 @@ final class MachineShell {
                                 ledger,
                                 new FlightRecorder(node.clock()::steadyMillis),
                                 core,
-                                (source, tos, answered) ->
+                                (source, tos, listener) ->
                                         new SimProber(
                                                 node,
                                                 source,
                                                 tos != 0,
-                                                answered,
+                                                listener,
                                                 alertness,
                                                 SimProber.PATH_MILLIS),
-                                (source, _, answered) ->
+                                (source, _, listener) ->
                                         new SimProber(
                                                 node,
                                                 source,
                                                 false,
-                                                answered,
+                                                listener,
                                                 comparing,
                                                 SimProber.CONNECTOR_MILLIS),
                                 knocker::telling,

@@ -4,12 +4,12 @@ package io.selvedge.sim.world;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.paths.Alertness;
+import io.selvedge.node.paths.FpingProber;
 import io.selvedge.node.paths.Prober;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.function.Consumer;
 
 /**
  * Probes by asking whether an echo would be answered now; each may be lost on its way. As seldom
@@ -17,16 +17,18 @@ import java.util.function.Consumer;
  */
 final class SimProber implements Prober {
     /** Between two probes while all is well: of a path, and of one of several connectors. */
-    static final long PATH_MILLIS = 2_000;
+    static final long PATH_MILLIS = 2_200;
 
     static final long CONNECTOR_MILLIS = 400;
+
+    private static final long TIMEOUT_MILLIS = 500;
 
     private final long calmMillis;
 
     private final SimNode node;
     private final IpAddress source;
     private final boolean direct;
-    private final Consumer<IpAddress> answered;
+    private final FpingProber.Listener listener;
     private final Alertness alertness;
     private final Runnable onAlert = this::begin;
     private final Set<IpAddress> answering = new HashSet<>();
@@ -38,14 +40,14 @@ final class SimProber implements Prober {
             SimNode node,
             IpAddress source,
             boolean direct,
-            Consumer<IpAddress> answered,
+            FpingProber.Listener listener,
             Alertness alertness,
             long calmMillis) {
         this.calmMillis = calmMillis;
         this.node = node;
         this.source = source;
         this.direct = direct;
-        this.answered = answered;
+        this.listener = listener;
         this.alertness = alertness;
         alertness.onAlert(onAlert);
     }
@@ -87,9 +89,12 @@ final class SimProber implements Prober {
             boolean survives = arrives == 1 || node.random().nextDouble() < arrives;
             if (world.packets().probe(node.number(), source, address, direct, survives)) {
                 answering.add(address);
-                node.later(world.roundTripMillis(), () -> answered.accept(address));
-            } else if (answering.remove(address)) {
-                alertness.raise();
+                node.later(world.roundTripMillis(), () -> listener.answered(address));
+            } else {
+                node.later(TIMEOUT_MILLIS, () -> listener.missed(address));
+                if (answering.remove(address)) {
+                    alertness.raise();
+                }
             }
         }
     }

@@ -34,7 +34,6 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -60,7 +59,7 @@ class PathsActorTest {
     private final List<IpAddress> doubted = new CopyOnWriteArrayList<>();
 
     /** By TOS: who is told of answers. */
-    private final Map<Integer, Consumer<IpAddress>> probers = new ConcurrentHashMap<>();
+    private final Map<Integer, FpingProber.Listener> probers = new ConcurrentHashMap<>();
 
     private ActorRef<PathsActor.Command> actor = kit.system().deadLetters().unsafeUpcast();
 
@@ -181,7 +180,7 @@ class PathsActorTest {
     }
 
     private void answer(int tos, int node) {
-        Objects.requireNonNull(probers.get(tos)).accept(fabric.address(node));
+        Objects.requireNonNull(probers.get(tos)).answered(fabric.address(node));
     }
 
     private void awaitWay(Way way) {
