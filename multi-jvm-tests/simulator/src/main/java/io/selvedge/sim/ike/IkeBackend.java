@@ -75,7 +75,9 @@ public final class IkeBackend implements IpsecBackend {
     @Override
     public List<Association> associations() throws IOException {
         faults.answering();
-        return daemon.sas().stream().map(IkeBackend::view).toList();
+        var listed = daemon.sas().stream().map(IkeBackend::view).toList();
+        daemon.sas().forEach(sa -> sa.betweenChildren = false);
+        return listed;
     }
 
     @Override
@@ -164,6 +166,6 @@ public final class IkeBackend implements IpsecBackend {
                 sa.remote.address(),
                 sa.remote.port(),
                 Duration.ZERO,
-                sa.carries() ? children : List.of());
+                sa.carries() && !sa.betweenChildren ? children : List.of());
     }
 }

@@ -156,6 +156,23 @@ public final class IkeDaemon {
         }
     }
 
+    /**
+     * As charon does when their time has come: the successors select the same, count from nothing,
+     * and the next listing shows neither them nor those before.
+     */
+    public void rekeyAll() {
+        for (var sa : sas.values()) {
+            if (sa.carries()) {
+                sa.child = ++lastChild;
+                sa.transitChild = ++lastChild;
+                sa.packetsIn = 0;
+                sa.packetsOut = 0;
+                sa.betweenChildren = true;
+            }
+        }
+        changed();
+    }
+
     /** An association keeps the connection that it began with. */
     private void createChild(@Nullable Sa sa, CreateChild message) {
         if (sa == null || (message.answer() && !(sa.pending instanceof CreateChild))) {

@@ -31,6 +31,11 @@ public final class Sa {
     /** The second child; null while there is none. */
     @Nullable Selectors transit;
 
+    /**
+     * Whether the next listing comes when a rekeying has taken one child and not shown the next.
+     */
+    boolean betweenChildren;
+
     long transitChild;
     long widenedAt = Long.MIN_VALUE / 2;
     long establishedAt;

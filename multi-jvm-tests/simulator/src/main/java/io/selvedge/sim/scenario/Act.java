@@ -76,6 +76,9 @@ public sealed interface Act {
     /** An IKE daemon ends and is started again. */
     record DaemonRestarts(long at, int node, boolean direct) implements Act {}
 
+    /** An IKE daemon gives each of its children a successor. */
+    record Rekeys(long at, int node, boolean direct) implements Act {}
+
     /** A node with a valid key misuses it. */
     record Misuses(long at, int node, Misuse kind) implements Act {}
 

@@ -58,6 +58,7 @@ final class Acts {
             case DiskRots(_, var one, _) -> one == node;
             case JournalFails _ -> false;
             case DaemonRestarts(_, var one, _) -> one == node;
+            case Act.Rekeys(_, var one, _) -> one == node;
             case Misuses(_, var one, _) -> one == node;
         };
     }

@@ -76,6 +76,7 @@ public final class Draw {
         ranges();
         services();
         standbys();
+        many(3, at -> acts.add(new Act.Rekeys(at, node(), half())));
         return new Scenario(seed, sites, members, communities, links, acts, until, healLoss);
     }
 

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
+import io.selvedge.sim.ike.IkeDaemon;
 import io.selvedge.sim.machine.InjectedFaults;
 import io.selvedge.sim.scenario.Act;
 import io.selvedge.sim.scenario.Act.ClockDrifts;
@@ -28,6 +29,7 @@ import io.selvedge.sim.scenario.Act.PodsOfNode;
 import io.selvedge.sim.scenario.Act.Rejoin;
 import io.selvedge.sim.scenario.Act.Removed;
 import io.selvedge.sim.scenario.Act.Start;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
 /** Makes happen in a world what its scenario says. */
@@ -120,7 +122,9 @@ public final class Director {
             case LosesDisk(_, var node) -> world.nodes().get(node).loseDisk();
             case DiskRots(_, var node, var bits) -> world.nodes().get(node).rot(bits);
             case JournalFails(_, var times) -> world.cloud().failNext(times);
-            case DaemonRestarts(_, var node, var direct) -> restart(node, direct);
+            case DaemonRestarts(_, var node, var direct) ->
+                    befall(node, direct, IkeDaemon::restart);
+            case Act.Rekeys(_, var node, var direct) -> befall(node, direct, IkeDaemon::rekeyAll);
             case Misuses(_, var node, var kind) -> misuser.misuse(world.nodes().get(node), kind);
         }
     }
@@ -166,11 +170,11 @@ public final class Director {
         }
     }
 
-    private void restart(int node, boolean direct) {
+    private void befall(int node, boolean direct, Consumer<IkeDaemon> what) {
         var machine = world.nodes().get(node).machine();
         var daemon = direct ? machine.direct() : machine.relay();
         if (daemon != null && machine.isOn()) {
-            daemon.restart();
+            what.accept(daemon);
         }
     }
 }

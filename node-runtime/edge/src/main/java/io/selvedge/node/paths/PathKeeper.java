@@ -13,6 +13,7 @@ import io.selvedge.node.status.FlightRecorder;
 import io.selvedge.node.status.OperationLedger;
 import io.selvedge.paths.Association;
 import io.selvedge.paths.Knock;
+import io.selvedge.paths.Listings;
 import io.selvedge.paths.Observed;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PathLogic;
@@ -72,7 +73,7 @@ public final class PathKeeper implements AutoCloseable {
     /** Makes a prober that probes from an address, with a TOS. */
     @FunctionalInterface
     public interface Probers {
-        Prober open(IpAddress source, int tos, Consumer<IpAddress> answered);
+        Prober open(IpAddress source, int tos, FpingProber.Listener listener);
     }
 
     /** Makes a knocker. */
@@ -116,7 +117,7 @@ public final class PathKeeper implements AutoCloseable {
     private @Nullable Prober watcher;
     private @Nullable SortedSet<String> routes;
     private @Nullable SortedSet<String> brought;
-    private final Map<Daemon, List<Association>> last = new EnumMap<>(Daemon.class);
+    private final Map<Daemon, Listings> last = new EnumMap<>(Daemon.class);
     private final Set<Daemon> away = EnumSet.noneOf(Daemon.class);
     private SortedSet<Knock> knocks = new TreeSet<>();
     private SortedSet<IpAddress> silent = new TreeSet<>();
@@ -291,14 +292,7 @@ public final class PathKeeper implements AutoCloseable {
         settled = steps.settled();
         var own = current.ownAddress();
         if (watcher == null && own != null && !steps.watched().isEmpty()) {
-            watcher =
-                    parts.watchers()
-                            .open(
-                                    own,
-                                    0,
-                                    connector ->
-                                            mailbox.accept(() ->
-                                                    logic.watched(connector, millis.getAsLong())));
+            watcher = parts.watchers().open(own, 0, new Watching());
         }
         if (watcher != null) {
             watcher.watch(steps.watched(), steps.watched());
@@ -310,6 +304,22 @@ public final class PathKeeper implements AutoCloseable {
         }
         if (directProber != null && !steps.unanswered().isEmpty()) {
             directProber.doubt(steps.unanswered());
+        }
+    }
+
+    /** Hears what becomes of the probes by which connectors are compared. */
+    private final class Watching implements FpingProber.Listener {
+        @Override
+        public void answered(IpAddress connector) {
+            mailbox.accept(() -> logic.watched(connector, millis.getAsLong()));
+        }
+
+        @Override
+        public void missed(IpAddress connector) {
+            mailbox.accept(() -> {
+                logic.missed(connector, millis.getAsLong());
+                return false;
+            });
         }
     }
 
@@ -329,7 +339,7 @@ public final class PathKeeper implements AutoCloseable {
             return;
         }
         if (relayProber == null || directProber == null) {
-            Consumer<IpAddress> onAnswer = address -> mailbox.accept(() -> answered(address));
+            FpingProber.Listener onAnswer = address -> mailbox.accept(() -> answered(address));
             relayProber = parts.probers().open(source, 0, onAnswer);
             directProber = parts.probers().open(source, IpResource.PROBE_TOS, onAnswer);
         }
@@ -373,7 +383,7 @@ public final class PathKeeper implements AutoCloseable {
     private Observed observe() throws IOException {
         var standing = routes == null ? parts.routes().observe() : routes;
         routes = standing;
-        var before = last.getOrDefault(Daemon.DIRECT, List.of());
+        var before = last.getOrDefault(Daemon.DIRECT, new Listings()).believed();
         var relay = associations(Daemon.RELAY, parts.relay());
         var direct = associations(Daemon.DIRECT, parts.direct());
         long quiet = (long) TALK * Math.max(1, ticks - heard);
@@ -401,16 +411,17 @@ public final class PathKeeper implements AutoCloseable {
         }
         try {
             var answer = backend.associations();
-            last.put(daemon, answer);
+            var listings = last.computeIfAbsent(daemon, _ -> new Listings());
+            hastened |= !listings.take(answer);
             away.remove(daemon);
-            return answer;
+            return listings.believed();
         } catch (IOException silent) {
             var known = last.get(daemon);
             if (known == null) {
                 throw silent;
             }
             isAway(daemon, silent);
-            return known;
+            return known.believed();
         }
     }
 

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.sim.check.Invariants;
+import io.selvedge.sim.scenario.Act;
+import io.selvedge.sim.world.Code;
+import io.selvedge.sim.world.Director;
+import io.selvedge.sim.world.Trace;
+import io.selvedge.sim.world.World;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Every tunnel is rekeyed each hour, and nobody is to notice. */
+class RekeyingTest {
+    private static final long CALM = 30_000;
+    private static final long END = 60_000;
+
+    private final World world =
+            new World(
+                    BrokenCodeTest.world(
+                                    IntStream.range(0, 8)
+                                            .mapToObj(i ->
+                                                    new Act.Rekeys(
+                                                            CALM + 1 + 1_700L * i,
+                                                            i / 2,
+                                                            i % 2 == 0))
+                                            .toArray(Act[]::new))
+                            .until(END),
+                    Code.SHIPPED,
+                    new Trace(0));
+
+    @Test
+    void noPathChanges() {
+        world.witness(new Invariants(world));
+        new Director(world).begin();
+        while (world.step(CALM)) {
+            // tunnels come
+        }
+        var before = paths();
+        assertThat(before).anyMatch(route -> route.contains("ipsec1"));
+
+        while (world.step(END)) {
+            assertThat(paths()).as("at %d", world.timeline().now()).isEqualTo(before);
+        }
+    }
+
+    private List<String> paths() {
+        return world.nodes().stream()
+                .flatMap(node -> node.machine().paths().standing().stream())
+                .map(route -> route.key())
+                .toList();
+    }
+}
