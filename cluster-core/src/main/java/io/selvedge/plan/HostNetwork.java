@@ -25,9 +25,6 @@ import org.jspecify.annotations.Nullable;
  * @param routers where its routes lead that are not the default, as those of another CNI
  */
 public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> routers) {
-    /** Below the rules of own pods. */
-    private static final int PRIORITY = 101;
-
     public static final HostNetwork UNKNOWN = new HostNetwork(new TreeSet<>(), new TreeMap<>());
 
     public HostNetwork {
@@ -130,7 +127,7 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
         overlaps.forEach((prefix, other) -> {
             var why = new Reason("the host's own network lies in " + other, List.of());
             senders.forEach(device -> {
-                var rule = new IpResource.NearRule(prefix, device, PRIORITY);
+                var rule = new IpResource.NearRule(prefix, device, NodeDefaults.NEAR_PRIORITY);
                 ip.put(rule.key(), new Planned<>(rule, why));
             });
             var host = new FilterResource.Underlay(prefix);

@@ -39,6 +39,18 @@ public sealed interface IpResource extends Resource {
         }
     }
 
+    /**
+     * Packets to a prefix pass over the rules that others, as VPNs do, have put before ours. Is
+     * nothing in the kernel while there are none; stands only beside a {@link RuleToMain} of the
+     * prefix with {@link NodeDefaults#LAST_PRIORITY}.
+     */
+    record Precedence(Cidr to) implements IpResource {
+        @Override
+        public String key() {
+            return "precedence " + to;
+        }
+    }
+
     /** All packets of a family are routed by another table, if it has a route. */
     record RuleToTable(boolean v6, int table, int priority) implements IpResource {
         @Override

@@ -175,6 +175,14 @@ record NodeBaseline(
             ip.add(new Planned<>(new IpResource.Unreachable(cidr), closed));
             filter.add(new Planned<>(new FilterResource.Cluster(cidr), closed));
         }
+        var tunnelled = new TreeSet<>(says.clusterCidrs());
+        tunnelled.add(says.fabricCidr());
+        for (var cidr : defaults.served(tunnelled)) {
+            ip.add(new Planned<>(new IpResource.Precedence(cidr), closed));
+            ip.add(
+                    new Planned<>(
+                            new IpResource.RuleToMain(cidr, NodeDefaults.LAST_PRIORITY), closed));
+        }
         for (var cidr : says.serviceCidrs()) {
             ip.add(new Planned<>(new IpResource.DeviceRoute(cidr, defaults.ownDevice()), closed));
             filter.add(new Planned<>(new FilterResource.Services(cidr), closed));
@@ -212,7 +220,9 @@ record NodeBaseline(
         }
         for (var pods : podCidrs) {
             ip.add(new Planned<>(new IpResource.Address(pods.gateway(), device), why));
-            ip.add(new Planned<>(new IpResource.RuleToMain(pods, 100), why));
+            ip.add(
+                    new Planned<>(
+                            new IpResource.RuleToMain(pods, NodeDefaults.FIRST_PRIORITY), why));
             filter.add(new Planned<>(new FilterResource.OwnPods(pods), why));
             for (var other : podCidrs) {
                 if (other.isV6() == pods.isV6()) {

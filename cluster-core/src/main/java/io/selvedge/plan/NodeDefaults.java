@@ -87,7 +87,14 @@ public record NodeDefaults(
     /** Behind the paths, and before the rule of the relay's IKE daemon. */
     public static final int PAST_DAEMON_PRIORITY = 215;
 
-    static final int PROBE_PRIORITY = 90;
+    /** Of the rule to the node's own pods, the first of ours. */
+    public static final int FIRST_PRIORITY = 206;
+
+    static final int PROBE_PRIORITY = FIRST_PRIORITY + 1;
+    static final int NEAR_PRIORITY = PATH_PRIORITY - 1;
+
+    /** Behind the relay's IKE daemon: what no tunnel took by then meets no rule of another. */
+    public static final int LAST_PRIORITY = 221;
 
     /** The kernel settings without which a node forwards nothing, or too much. */
     static final List<IpResource.Sysctl> SYSCTLS =

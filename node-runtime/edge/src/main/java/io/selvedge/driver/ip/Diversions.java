@@ -8,7 +8,6 @@ import static io.selvedge.driver.ip.IpListing.text;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.plan.IpResource.PodBridge;
-import io.selvedge.plan.NodeDefaults;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -36,11 +35,10 @@ final class Diversions {
         // The node has these on its own device, too, and IPv6 has a route for each address.
         var gateways = own.stream().map(each -> each.gateway().asCidr()).toList();
         var ip = v6 ? "ip -6" : "ip";
+        var jumps = new Jumps(rules, v6);
         var byRule =
                 rules.stream()
-                        .filter(rule ->
-                                !isOurs(rule)
-                                        && number(rule, "priority") < NodeDefaults.PATH_PRIORITY)
+                        .filter(rule -> !isOurs(rule) && jumps.isMet(rule))
                         .filter(rule ->
                                 isPart(rule, "dst", clusters, v6) || isPart(rule, "src", own, v6))
                         .map(rule ->

@@ -80,6 +80,7 @@ record IpBatch(
             case IpResource.Address _, IpResource.PodBridge _, IpResource.ProbePod _ -> 2;
             case IpResource.DeviceRoute _ -> 3;
             case IpResource.RuleToMain _,
+                    IpResource.Precedence _,
                     IpResource.NearRule _,
                     IpResource.RuleToTable _,
                     IpResource.ProbeRule _,
@@ -133,8 +134,8 @@ record IpBatch(
                 }
                 first.add("link set dev " + name + " alias " + IpDriver.PODS_ALIAS + " up");
             }
-            // A namespace is more than a line: see ProbeNamespace.
-            case IpResource.ProbePod _ -> {}
+            // More than a line: see ProbeNamespace and Jumps.
+            case IpResource.ProbePod _, IpResource.Precedence _ -> {}
             case IpResource.DeviceRoute(var to, var device) ->
                     first.add("route add " + deviceRoute(to, device));
             case IpResource.RuleToMain(var to, var priority) ->
@@ -173,7 +174,7 @@ record IpBatch(
             // The pods of a node that lost its CIDR are cut off, and still there.
             case IpResource.PodBridge(var name, _) ->
                     last.add("address flush dev " + name + " scope global");
-            case IpResource.ProbePod _ -> {}
+            case IpResource.ProbePod _, IpResource.Precedence _ -> {}
             case IpResource.DeviceRoute(var to, var device) ->
                     last.add("route del " + deviceRoute(to, device));
             case IpResource.RuleToMain(var to, var priority) ->
@@ -290,7 +291,7 @@ record IpBatch(
         return rule("to %s lookup main".formatted(to), priority);
     }
 
-    private static String rule(String what, int priority) {
+    static String rule(String what, int priority) {
         return "%s priority %d protocol %d".formatted(what, priority, PROTOCOL);
     }
 }

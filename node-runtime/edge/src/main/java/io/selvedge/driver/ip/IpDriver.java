@@ -8,6 +8,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.plan.Diff;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.NodeDefaults;
+import io.selvedge.plan.Planned;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -17,6 +18,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -121,8 +123,8 @@ public final class IpDriver implements Driver<IpResource> {
                 new LoosePods(commands).plugIn(pods, links);
             }
         }
-        batch(batch.rules4(), "-4");
-        batch(batch.rules6(), "-6");
+        rules(batch.rules4(), diff, false);
+        rules(batch.rules6(), diff, true);
         batch(batch.last());
         for (var planned : diff.add()) {
             if (planned.resource() instanceof IpResource.Sysctl(var name, _)) {
@@ -193,6 +195,21 @@ public final class IpDriver implements Driver<IpResource> {
             }
         }
         return new Diff<>(remove, diff.add());
+    }
+
+    /** Jumps come last, for they follow from all other rules. */
+    private void rules(List<String> lines, Diff<IpResource> diff, boolean v6) throws IOException {
+        var family = v6 ? "-6" : "-4";
+        batch(lines, family);
+        var changed =
+                Stream.concat(
+                        diff.add().stream().map(Planned::resource),
+                        diff.remove().stream().map(IpKeys::parse));
+        if (!lines.isEmpty()
+                || changed.anyMatch(
+                        each -> each instanceof IpResource.Precedence(var to) && to.isV6() == v6)) {
+            batch(new Jumps(list(family, "-d", "rule", "show"), v6).lines(), family);
+        }
     }
 
     private void probe(Diff<IpResource> diff) throws IOException {

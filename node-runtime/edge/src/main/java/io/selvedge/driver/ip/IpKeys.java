@@ -22,6 +22,7 @@ final class IpKeys {
                     case "device" -> new IpResource.Device(word[1]);
                     case "address" -> new IpResource.Address(IpAddress.parse(word[1]), word[3]);
                     case "rule" -> rule(word);
+                    case "precedence" -> new IpResource.Precedence(Cidr.parse(word[1]));
                     case "near" ->
                             new IpResource.NearRule(
                                     Cidr.parse(word[1]), word[3], Integer.parseInt(word[5]));

@@ -242,9 +242,13 @@ final class IpListing {
 
     /** From {@code ip -j -d rule show}, of one family. */
     static Stream<IpResource> rules(List<Map<String, Object>> rules, boolean v6) {
-        return rules.stream()
-                .filter(rule -> text(rule, "protocol").equals("" + IpBatch.PROTOCOL))
-                .flatMap(rule -> rule(rule, v6));
+        return Stream.concat(
+                rules.stream().filter(IpListing::isOurRule).flatMap(rule -> rule(rule, v6)),
+                new Jumps(rules, v6).precedences());
+    }
+
+    static boolean isOurRule(Map<String, Object> rule) {
+        return text(rule, "protocol").equals(OWNER);
     }
 
     private static Stream<IpResource> rule(Map<String, Object> rule, boolean v6) {

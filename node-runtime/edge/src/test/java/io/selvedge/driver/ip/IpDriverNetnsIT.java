@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.driver.Driver;
+import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.testing.NetworkNamespace;
 import io.selvedge.plan.IpResource;
+import io.selvedge.plan.NodeDefaults;
 import java.io.IOException;
 import java.util.List;
 import java.util.TreeSet;
@@ -72,6 +74,7 @@ class IpDriverNetnsIT extends IpContract {
             case IpResource.SourceRule rule -> loseRule(rule.from(), rule.priority());
             case IpResource.SpecificRule _, IpResource.UplinkRoute _ ->
                     throw new AssertionError("UplinksIT has these");
+            case IpResource.Precedence _ -> throw new AssertionError("follows from other rules");
             case IpResource.PodBridge(var name, _) ->
                     node.exec("ip address flush dev %s scope global".formatted(name));
             case IpResource.ProbePod _ -> node.exec("ip link del selvedge-probe");
@@ -183,6 +186,53 @@ class IpDriverNetnsIT extends IpContract {
         assertThat(driver.hindrance()).isNull();
         node.exec(command);
         assertThat(driver.hindrance()).contains(named);
+    }
+
+    /** Its rules come as wg-quick(8) adds them, each before all others. */
+    @ParameterizedTest
+    @CsvSource({
+        "-4, 10.244.0.0/16, 10.244.1.0/24, 10.244.2.7, 198.51.100.7",
+        "-6, fd44::/48, fd44:0:0:1::/64, fd44:0:0:2::7, 2001:db8::7"
+    })
+    void packetsToPodsPassOverTheRulesOfAVpn(
+            String family, String cluster, String pods, String pod, String other)
+            throws IOException {
+        var all = Cidr.parse(cluster);
+        var plan =
+                List.<IpResource>of(
+                        new IpResource.Unreachable(all),
+                        new IpResource.RuleToMain(Cidr.parse(pods), NodeDefaults.FIRST_PRIORITY),
+                        new IpResource.RuleToMain(all, NodeDefaults.LAST_PRIORITY),
+                        new IpResource.Precedence(all));
+        var ip = "ip " + family + " ";
+        var bare = node.exec(ip + "rule");
+        reconcile(plan);
+        var alone = node.exec(ip + "rule");
+        node.exec("ip link add vpn0 up type bridge");
+        node.exec(ip + "route add default dev vpn0 table 51820");
+        var vpn =
+                List.of(
+                        "not fwmark 51820 table 51820",
+                        "table main suppress_prefixlength 0",
+                        "table 51820 priority 5270");
+
+        for (var rule : vpn) {
+            node.exec(ip + "rule add " + rule);
+            reconcile(plan);
+            assertStanding(plan);
+            assertThat(node.succeeds(ip + "route get " + pod)).as(node.exec(ip + "rule")).isFalse();
+            assertThat(node.exec(ip + "route get " + other)).contains("vpn0");
+        }
+        assertThat(node.exec(ip + "rule")).containsSubsequence("suppress_prefixlength", "fwmark");
+
+        vpn.forEach(rule -> node.exec(ip + "rule del " + rule));
+        reconcile(plan);
+        assertThat(node.exec(ip + "rule")).isEqualTo(alone);
+        node.exec(ip + "rule add " + vpn.getFirst());
+        reconcile(plan);
+        node.exec(ip + "rule del " + vpn.getFirst());
+        reconcile(List.of());
+        assertThat(node.exec(ip + "rule")).isEqualTo(bare);
     }
 
     /** As a pod of another node would reach a pod here. */

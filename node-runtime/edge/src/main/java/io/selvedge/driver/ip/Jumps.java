@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.ip;
+
+import static io.selvedge.driver.ip.IpListing.number;
+import static io.selvedge.driver.ip.IpListing.text;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.plan.IpResource;
+import io.selvedge.plan.NodeDefaults;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The rules by which packets to the fabric jump over those of others to the first of ours.
+ *
+ * <p>A rule that is added without a priority comes just before all others, and wg-quick(8) counts
+ * on that. So no fixed place is safe: a jump stands just before the first rule of another, and only
+ * while there is one.
+ *
+ * @param rules from {@code ip -j -d rule show}, of one family
+ */
+record Jumps(List<Map<String, Object>> rules, boolean v6) {
+    private record Jump(Cidr to, long priority) {
+        String words() {
+            return IpBatch.rule(
+                    "to %s goto %d".formatted(to, NodeDefaults.FIRST_PRIORITY), (int) priority);
+        }
+    }
+
+    /** Those of which all stands, and those that have a jump left over. */
+    Stream<IpResource> precedences() {
+        var guarded = guarded();
+        var prefixes = new TreeSet<>(guarded);
+        standing().forEach(jump -> prefixes.add(jump.to()));
+        var amiss = Stream.concat(missing(), needless()).map(Jump::to).collect(Collectors.toSet());
+        return prefixes.stream()
+                .filter(to -> !guarded.contains(to) || !amiss.contains(to))
+                .map(IpResource.Precedence::new);
+    }
+
+    /** For {@code ip -batch}: what makes them as they are to be. */
+    List<String> lines() {
+        return Stream.concat(
+                        missing().map(jump -> "rule add " + jump.words()),
+                        needless().map(jump -> "rule del " + jump.words()))
+                .toList();
+    }
+
+    /** Whether packets to the fabric come to a rule of another before they come to a path. */
+    boolean isMet(Map<String, Object> rule) {
+        long priority = number(rule, "priority");
+        return priority < NodeDefaults.PATH_PRIORITY
+                && (priority >= NodeDefaults.FIRST_PRIORITY
+                        || standing().stream().noneMatch(jump -> jump.priority() < priority));
+    }
+
+    private Stream<Jump> missing() {
+        return wanted().stream().filter(Predicate.not(standing()::contains));
+    }
+
+    private Stream<Jump> needless() {
+        return standing().stream().filter(Predicate.not(wanted()::contains));
+    }
+
+    /** None over the kernel's own rule for the host's addresses, which some have moved. */
+    private List<Jump> wanted() {
+        var others =
+                rules.stream()
+                        .filter(rule ->
+                                !IpListing.isOurRule(rule)
+                                        && number(rule, "priority") > 1
+                                        && number(rule, "priority") < NodeDefaults.FIRST_PRIORITY)
+                        .toList();
+        if (others.isEmpty()
+                || ours(NodeDefaults.FIRST_PRIORITY).findAny().isEmpty()
+                || others.stream().anyMatch(rule -> text(rule, "table").equals("local"))) {
+            return List.of();
+        }
+        long before = number(others.getFirst(), "priority") - 1;
+        return guarded().stream().map(to -> new Jump(to, before)).toList();
+    }
+
+    private List<Jump> standing() {
+        return rules.stream()
+                .filter(rule -> IpListing.isOurRule(rule) && rule.containsKey("goto"))
+                .map(rule -> new Jump(to(rule), number(rule, "priority")))
+                .toList();
+    }
+
+    private Set<Cidr> guarded() {
+        return ours(NodeDefaults.LAST_PRIORITY)
+                .map(this::to)
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    private Stream<Map<String, Object>> ours(int priority) {
+        return rules.stream()
+                .filter(rule -> IpListing.isOurRule(rule) && number(rule, "priority") == priority);
+    }
+
+    private Cidr to(Map<String, Object> rule) {
+        return IpListing.cidr(text(rule, "dst"), rule.get("dstlen"), v6);
+    }
+}
