@@ -18,7 +18,7 @@ import io.selvedge.driver.nft.FloodBrake;
 import io.selvedge.driver.nft.HostRulesDriver;
 import io.selvedge.driver.nft.NftDriver;
 import io.selvedge.driver.nft.PacketTrace;
-import io.selvedge.driver.nft.Unanswered;
+import io.selvedge.driver.nft.Tripwire;
 import io.selvedge.driver.nft.service.NftServiceTable;
 import io.selvedge.fabric.trust.View;
 import io.selvedge.node.settings.Identity;
@@ -116,7 +116,8 @@ public final class Installation {
                         "inet selvedge",
                         NftServiceTable.TABLE,
                         PacketTrace.TABLE,
-                        Unanswered.TABLE,
+                        Tripwire.UNANSWERED.table(),
+                        Tripwire.UNRELAYED.table(),
                         FloodBrake.TABLE)) {
             host.attempt(Map.of(), "", List.of("nft", "delete table " + table));
         }

@@ -16,7 +16,7 @@ import io.selvedge.driver.nft.FloodBrake;
 import io.selvedge.driver.nft.HostRules;
 import io.selvedge.driver.nft.HostRulesDriver;
 import io.selvedge.driver.nft.NftDriver;
-import io.selvedge.driver.nft.Unanswered;
+import io.selvedge.driver.nft.Tripwire;
 import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
@@ -25,6 +25,7 @@ import io.selvedge.node.core.NodeEffect;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.fabric.FabricActor;
 import io.selvedge.node.health.HealthActor;
+import io.selvedge.node.health.RelayTrace;
 import io.selvedge.node.machine.MachineActor;
 import io.selvedge.node.machine.Part;
 import io.selvedge.node.machine.Reconciler;
@@ -142,19 +143,22 @@ record NodeParts(
     }
 
     private PathKeeper.Probers probers(Use use, Alertness pace) {
-        return (source, tos, answered) ->
+        return (source, tos, listener) ->
                 new FpingProber(
                         new Commands(List.of()),
                         source,
                         tos,
                         use,
-                        probes.counting(Use.PATH, answered::accept),
+                        probes.counting(Use.PATH, listener),
                         pace);
     }
 
     @Override
     public Behavior<HealthActor.Command> health(Consumer<NodeInput> core) {
         var host = new Commands(List.of());
+        if (identity.grant().isConnector()) {
+            Tripwire.UNRELAYED.stretch(host, kernel, new RelayTrace(host, board.faults()));
+        }
         return HealthActor.create(
                 new HealthActor.Parts(
                         host,
@@ -173,7 +177,7 @@ record NodeParts(
                                                 : alertness),
                         IkeKnocker::new,
                         kernel::onForeignRule,
-                        this::onUnanswered,
+                        listener -> Tripwire.UNANSWERED.stretch(host, kernel, listener),
                         alertness::raise,
                         Node.PRESSURE::isHigh,
                         core.andThen(new ReturningPeers(cluster::reconnect)),
@@ -202,14 +206,6 @@ record NodeParts(
         var node = decided == null ? null : decided.view().nodeAt(address);
         var grant = decided == null || node == null ? null : decided.view().grant(node);
         return grant != null && grant.payload().isEdge();
-    }
-
-    private void onUnanswered(Runnable listener) {
-        var unanswered = new Unanswered(new Commands(List.of()));
-        unanswered.onSign(listener);
-        kernel.onUsedUp(Unanswered.NAME, unanswered::heard);
-        kernel.onChange(unanswered::watch);
-        unanswered.watch();
     }
 
     @Override

@@ -5,6 +5,7 @@ package io.selvedge.driver.nft;
 import io.selvedge.driver.Commands;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -32,7 +33,7 @@ public final class PacketTrace {
     private static final String FORWARDED = "forwarded";
     private static final String LEFT = "left";
     private static final String TAKEN = "taken";
-    private static final String SECONDS = "1.5";
+    private static final Duration FOLLOWED = Duration.ofMillis(1_500);
 
     /** What nft(8) takes to listen; packets go on for longer. */
     private static final long LISTENS_NANOS = 200_000_000;
@@ -105,6 +106,10 @@ public final class PacketTrace {
         @Override
         public String toString() {
             return "chain %s of table %s (%s)".formatted(chain, table, by);
+        }
+
+        public boolean isOurs() {
+            return table.contains(" selvedge");
         }
 
         /**
@@ -205,13 +210,20 @@ public final class PacketTrace {
                         LockSupport.parkNanos(LISTENS_NANOS);
                         sender.run();
                     });
-            var watched =
-                    commands.attempt(
-                            Map.of(), "", List.of("timeout", SECONDS, "nft", "monitor", "trace"));
-            return read(watched.stdout().lines().toList());
+            return listen(FOLLOWED);
         } finally {
             commands.run("delete table " + TABLE + "\n", "nft", "-f", "-");
         }
+    }
+
+    /** What becomes of the packets that anybody has traced meanwhile. */
+    public Trails listen(Duration time) throws IOException {
+        var seconds = Double.toString(time.toMillis() / 1e3);
+        var patient = new Commands(commands.prefix(), commands.timeout().plus(time));
+        var watched =
+                patient.attempt(
+                        Map.of(), "", List.of("timeout", seconds, "nft", "monitor", "trace"));
+        return read(watched.stdout().lines().toList());
     }
 
     /** Some firewalls drop at the devices of the uplinks, before any other hook. */

@@ -4,26 +4,29 @@ package io.selvedge.node.health;
 
 import io.selvedge.driver.Commands;
 import io.selvedge.model.IpAddress;
+import io.selvedge.node.health.Silence.Kind;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Whether TCP is answered where pings are: a firewall may drop the one and pass the other. Nobody
- * listens where it is tried, so that the peer's kernel refuses at once, and any answer will do.
- * Owned by one thread; times are milliseconds of a clock that never jumps.
+ * Whether TCP and UDP are answered where pings are: a firewall may drop the one and pass the other.
+ * Nobody listens where they are tried, so that the peer's kernel refuses at once, and any answer
+ * will do. Owned by one thread; times are milliseconds of a clock that never jumps.
  */
 final class Connections {
     /** Between two tries with one peer, and with how many at a time: a connector has thousands. */
-    private static final long AGAIN_MILLIS = 60_000;
+    private static final long AGAIN_MILLIS = 120_000;
 
     private static final int AT_ONCE = 16;
 
@@ -42,21 +45,25 @@ final class Connections {
     private static final String TRY =
             """
             echo tried
-            for to; do (: </dev/tcp/$to/%1$d && echo "/dev/tcp/$to/%1$d: answered") 2>&1 & done
+            for to; do
+              (: </dev/tcp/$to/%1$d && echo "/dev/tcp/$to/%1$d: answered") 2>&1 &
+              (exec 3<>/dev/udp/$to/%1$d
+               echo "/dev/udp/$to/%1$d: $(exec 2>&1; echo >&3; read -t 1 -u 3; [ $? -le 128 ] || { echo >&3 && read -t 0.9 -u 3; })") &
+            done
             wait
             """
                     .formatted(PORT);
 
     private static final Pattern ANSWERED =
-            Pattern.compile("/dev/tcp/(\\S+)/\\d+: (?:answered|Connection refused)");
+            Pattern.compile("/dev/(\\w+)/(\\S+)/\\d+: (?:answered|.*Connection refused)");
 
     private final Map<IpAddress, Tried> tried = new HashMap<>();
     private long latest = Searches.NEVER;
     private long doubtedAt = Searches.NEVER;
 
-    /** How often in a row it was in vain, and when it was tried last. */
-    private record Tried(int inVain, long at) {
-        static final Tried NEVER = new Tried(0, Searches.NEVER);
+    /** How often in a row it was in vain, by what, and when it was tried last. */
+    private record Tried(int inVain, @Nullable Kind by, long at) {
+        static final Tried NEVER = new Tried(0, null, Searches.NEVER);
 
         boolean isOutdated(long now) {
             return isDoubtful() || now - at > (inVain == 0 ? AGAIN_MILLIS : SOON_MILLIS);
@@ -68,17 +75,27 @@ final class Connections {
         }
     }
 
-    /** Those that answer nothing, after two seconds; on a machine without bash(1), none. */
-    static Set<IpAddress> unanswered(Commands from, Collection<IpAddress> to) throws IOException {
+    /** Who has not answered what, after two seconds; on a machine without bash(1), nobody. */
+    static Map<IpAddress, Kind> unanswered(Commands from, Collection<IpAddress> to)
+            throws IOException {
         var patience = Integer.toString(PATIENCE_SECONDS);
         var command =
                 new ArrayList<>(List.of("timeout", patience, "bash", "-c", TRY, "connections"));
         to.forEach(address -> command.add(address.toString()));
         var said = from.attempt(Map.of(), "", command).stdout();
-        var unanswered = new HashSet<>(said.startsWith("tried") ? to : List.of());
-        ANSWERED.matcher(said)
-                .results()
-                .forEach(answer -> unanswered.remove(IpAddress.parse(answer.group(1))));
+        var answered =
+                ANSWERED.matcher(said)
+                        .results()
+                        .map(answer -> answer.group(1) + " " + answer.group(2))
+                        .collect(Collectors.toSet());
+        var unanswered = new HashMap<IpAddress, Kind>();
+        for (var address : said.startsWith("tried") ? to : List.<IpAddress>of()) {
+            for (var protocol : List.of(Kind.TCP, Kind.UDP)) {
+                if (!answered.contains(protocol.name().toLowerCase(Locale.ROOT) + " " + address)) {
+                    unanswered.putIfAbsent(address, protocol);
+                }
+            }
+        }
         return unanswered;
     }
 
@@ -119,17 +136,19 @@ final class Connections {
         return tried.getOrDefault(address, Tried.NEVER).at();
     }
 
-    void found(Collection<IpAddress> asked, Set<IpAddress> unanswered, long now) {
+    void found(Collection<IpAddress> asked, Map<IpAddress, Kind> unanswered, long now) {
         latest = now;
         for (var each : asked) {
             int before = tried.getOrDefault(each, Tried.NEVER).inVain();
-            tried.put(each, new Tried(unanswered.contains(each) ? before + 1 : 0, now));
+            var by = unanswered.get(each);
+            tried.put(each, new Tried(by == null ? 0 : before + 1, by, now));
         }
     }
 
-    /** False once it was in vain by no chance. */
-    boolean isAnswered(IpAddress address) {
-        return tried.getOrDefault(address, Tried.NEVER).inVain() < NO_CHANCE;
+    /** What was in vain by no chance; null for nothing. */
+    @Nullable Kind lost(IpAddress address) {
+        var last = tried.getOrDefault(address, Tried.NEVER);
+        return last.inVain() < NO_CHANCE ? null : last.by();
     }
 
     /** Has it tried with all again, and first with whom it was longest ago. */

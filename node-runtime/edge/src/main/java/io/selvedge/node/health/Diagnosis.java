@@ -104,7 +104,7 @@ final class Diagnosis {
         boolean isOfPackets() {
             return switch (kind()) {
                 case TUNNEL, SHORTCUT -> false;
-                case ANSWERS, CONNECTIONS -> true;
+                case ANSWERS, TCP, UDP -> true;
             };
         }
 
@@ -203,7 +203,7 @@ final class Diagnosis {
                 case ANSWERS ->
                         pinged.computeIfAbsent(way.from(), _ -> new ArrayList<>())
                                 .add(way.target());
-                case CONNECTIONS ->
+                case TCP, UDP ->
                         connected
                                 .computeIfAbsent(way.from(), _ -> new ArrayList<>())
                                 .add(way.target());
@@ -279,13 +279,20 @@ final class Diagnosis {
         return outside(silent, seen);
     }
 
+    static Fault alone(Kind lost) {
+        return new Fault(
+                Step.BEYOND,
+                "pings are answered and %s is not: selvedge doctor on the peer's machine, and its firewall, may tell why"
+                        .formatted(lost));
+    }
+
     static Fault detour(String why) {
         return new Fault(Step.DETOUR, "a direct path is planned, and does not stand: " + why);
     }
 
     /** What may stop the tunnel's own packets, beginning on this machine. */
     private static @Nullable Fault outside(Case silent, Evidence seen) {
-        if (silent.kind() != Kind.CONNECTIONS) {
+        if (silent.kind() != Kind.TCP && silent.kind() != Kind.UDP) {
             for (var dropped : seen.trails().droppedIke().entrySet()) {
                 var ends = dropped.getKey();
                 // Who comes by himself comes from anywhere, as do those who only scan.
@@ -319,10 +326,7 @@ final class Diagnosis {
                                     + (silent.doors().isEmpty()
                                             ? "on the peer's machine, selvedge doctor may tell why"
                                             : doors(silent, seen)));
-            case CONNECTIONS ->
-                    new Fault(
-                            Step.BEYOND,
-                            "pings are answered and TCP is not: selvedge doctor on the peer's machine, and its firewall, may tell why");
+            case TCP, UDP -> alone(silent.kind());
         };
     }
 

@@ -366,7 +366,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         }
     }
 
-    /** Where pods' probes are answered, TCP is to be, too. */
+    /** Where pods' probes are answered, TCP and UDP are to be, too. */
     private void tryConnections(Plan current) {
         var pinged = new TreeSet<IpAddress>();
         for (var peer : current.peers().values()) {

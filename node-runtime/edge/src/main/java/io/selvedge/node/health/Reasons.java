@@ -82,7 +82,7 @@ final class Reasons {
                 switch (silence.kind()) {
                     case TUNNEL -> silence.fell() ? 0 : BEGINS_MILLIS;
                     case SHORTCUT -> DETOUR_MILLIS;
-                    case ANSWERS, CONNECTIONS -> 0;
+                    case ANSWERS, TCP, UDP -> 0;
                 };
         return now - since.getOrDefault(silence.key(), now) < patience;
     }

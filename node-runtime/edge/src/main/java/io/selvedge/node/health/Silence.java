@@ -17,7 +17,10 @@ record Silence(PeerPlan peer, Kind kind, Way way, boolean fell) {
         ANSWERS,
 
         /** Though probes are answered. */
-        CONNECTIONS,
+        TCP,
+
+        /** Likewise. */
+        UDP,
 
         /** A direct path that is planned: the relay carries. */
         SHORTCUT

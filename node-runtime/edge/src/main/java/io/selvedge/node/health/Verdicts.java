@@ -45,8 +45,6 @@ record Verdicts(
     private static final Fault NO_SHORTCUT =
             Diagnosis.detour("selvedge doctor on the peer's machine may tell why");
 
-    private static final Fault NO_TCP =
-            new Fault(Step.BEYOND, "pings are answered and TCP is not: a firewall on the way");
     private static final Fault NO_PROBES =
             new Fault(
                     Step.NODE,
@@ -64,9 +62,11 @@ record Verdicts(
             if (fallen != null) {
                 return health(peer, Health.DEGRADED, proof, reason(peer, Kind.ANSWERS, fallen));
             }
-            if (!connections.isAnswered(first.target())) {
-                var why = reason(peer, Kind.CONNECTIONS, first);
-                return health(peer, Health.DEGRADED, proof, why == null ? NO_TCP : why);
+            var lost = connections.lost(first.target());
+            if (lost != null) {
+                var why = reason(peer, lost, first);
+                return health(
+                        peer, Health.DEGRADED, proof, why == null ? Diagnosis.alone(lost) : why);
             }
         }
         var fault =

@@ -5,6 +5,8 @@ package io.selvedge.node.health;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.IpAddress;
+import io.selvedge.node.health.Silence.Kind;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
@@ -14,21 +16,21 @@ class ConnectionsTest {
 
     private final Connections connections = new Connections();
 
-    /** A busy machine may be late once, and whoever talks does not wait for a minute. */
+    /** A busy machine may be late once, and whoever talks does not wait for minutes. */
     @Test
     void whatWasInVainOnceIsTriedAgainAtOnce() {
         var peer = IpAddress.parse("10.244.2.254");
         var peers = Set.of(peer);
         assertThat(connections.due(peers, 0)).containsExactly(peer);
-        connections.found(peers, Set.of(), 2_000);
+        connections.found(peers, Map.of(), 2_000);
         assertThat(connections.due(peers, 50_000)).isEmpty();
         connections.doubt(50_000);
         assertThat(connections.due(peers, 50_000)).containsExactly(peer);
-        connections.found(peers, peers, 52_000);
-        assertThat(connections.isAnswered(peer)).isTrue();
+        connections.found(peers, Map.of(peer, Kind.UDP), 52_000);
+        assertThat(connections.lost(peer)).isNull();
         assertThat(connections.due(peers, 52_000)).containsExactly(peer);
-        connections.found(peers, peers, 54_000);
-        assertThat(connections.isAnswered(peer)).isFalse();
+        connections.found(peers, Map.of(peer, Kind.UDP), 54_000);
+        assertThat(connections.lost(peer)).isEqualTo(Kind.UDP);
         assertThat(connections.due(peers, 55_000)).isEmpty();
     }
 
@@ -42,13 +44,13 @@ class ConnectionsTest {
         long now = 0;
         var first = connections.due(peers, now);
         var lost = first.getFirst();
-        connections.found(first, Set.of(lost), now);
+        connections.found(first, Map.of(lost, Kind.TCP), now);
         for (int i = 0; i < 3; i++) {
             now += 6_000;
             var next = connections.due(peers, now);
             assertThat(next).hasSameSizeAs(first).contains(lost);
-            connections.found(next, Set.of(lost), now);
+            connections.found(next, Map.of(lost, Kind.TCP), now);
         }
-        assertThat(connections.isAnswered(lost)).isFalse();
+        assertThat(connections.lost(lost)).isEqualTo(Kind.TCP);
     }
 }

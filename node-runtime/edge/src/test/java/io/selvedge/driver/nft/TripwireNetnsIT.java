@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** A pod on one side of a node, and what a tunnel leads to on the other. */
-class UnansweredNetnsIT {
+class TripwireNetnsIT {
     private final NetworkNamespace pod = NetworkNamespace.create("machine-u");
     private final NetworkNamespace node = NetworkNamespace.create("machine-u");
     private final NetworkNamespace peer = NetworkNamespace.create("machine-u");
@@ -43,12 +43,9 @@ class UnansweredNetnsIT {
 
     @Test
     void aPodThatIsNotAnsweredIsASign() {
-        var unanswered = new Unanswered(node.commands());
         try (var kernel = node.inside(() -> new KernelMonitor(node.commands(), Set.of()))) {
-            kernel.onUsedUp(Unanswered.NAME, unanswered::heard);
-            unanswered.onSign(signs::incrementAndGet);
-            unanswered.watch();
-            await().until(() -> node.exec("nft list tables").contains(Unanswered.TABLE));
+            Tripwire.UNANSWERED.stretch(node.commands(), kernel, signs::incrementAndGet);
+            await().until(() -> node.exec("nft list tables").contains(Tripwire.UNANSWERED.table()));
 
             assertThat(talks()).as("refused, which is an answer").isFalse();
             await().during(Duration.ofMillis(1_500)).until(() -> signs.get() == 0);
