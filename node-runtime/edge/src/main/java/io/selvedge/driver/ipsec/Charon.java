@@ -35,6 +35,9 @@ public final class Charon {
     /** With a daemon that may hang. */
     private static final Duration PATIENCE = Duration.ofSeconds(3);
 
+    /** For one that is asked to end. */
+    private static final Duration FAREWELL = Duration.ofMillis(500);
+
     /** After a start in vain, for what was in its way may take a while to go. */
     private static final Duration START_PAUSE = Duration.ofSeconds(3);
 
@@ -220,6 +223,11 @@ public final class Charon {
                     throw noKernel(cannot);
                 }
             }
+            // It tells its peers as it goes, who else take seconds to find that out.
+            running.destroy();
+            running.onExit()
+                    .completeOnTimeout(running, FAREWELL.toMillis(), TimeUnit.MILLISECONDS)
+                    .join();
             end(
                     running,
                     wanted == Esp.AUTO || wanted == esp()
