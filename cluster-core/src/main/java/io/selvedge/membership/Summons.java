@@ -20,8 +20,8 @@ import java.util.function.ToLongFunction;
 
 /**
  * A cloud node's word to edges that it reaches and that are no members of its cluster. They may
- * hold on to one that the cloud has left, and by its silence alone would know after most of a
- * minute. Owned by one thread.
+ * hold on to one that the cloud has left, and by its silence alone would know after minutes. Owned
+ * by one thread.
  */
 final class Summons {
     /** In one round: each that follows costs the cloud handshakes, and all members a word. */

@@ -38,7 +38,7 @@ class ClusterConfigTest {
                         new ClusterTimings(
                                 Duration.ofSeconds(1),
                                 Backoff.between(Duration.ofSeconds(1), Duration.ofSeconds(15)),
-                                Duration.ofSeconds(20)));
+                                Duration.ofSeconds(100)));
     }
 
     @Test
@@ -54,6 +54,17 @@ class ClusterConfigTest {
             assertThat(config.getString("akka.cluster.multi-data-center.self-data-center"))
                     .isEqualTo("plant-a");
             assertThat(config.getStringList("akka.cluster.roles")).containsExactly("edge");
+        }
+    }
+
+    @Test
+    void anEdgeAsksTheCloudOnceMoreBeforeItJoinsAfresh() throws Exception {
+        try (var nodes = new TestNodes(folder)) {
+            var config = ClusterConfig.render(nodes.edge(EDGE1, "plant-a"), Tenant.NONE);
+            assertThat(
+                            config.getDuration(
+                                    "akka.cluster.multi-data-center.failure-detector.heartbeat-interval"))
+                    .isLessThan(ClusterTimings.defaults().rejoinAfter());
         }
     }
 

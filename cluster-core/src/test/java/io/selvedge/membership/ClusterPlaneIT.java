@@ -10,6 +10,9 @@ import static io.selvedge.membership.TestNodes.seenBy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import akka.actor.ActorSystem;
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
 import io.selvedge.model.IpAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -104,7 +107,7 @@ class ClusterPlaneIT {
         var cloudAnswers = new AtomicBoolean();
         var cloud = nodes.start(nodes.cloud(CLOUD1));
         cloud.update(CLOUD);
-        var edge = nodes.start(nodes.edge(EDGE1, "plant-a"), cloudAnswers::get);
+        var edge = nodes.start(nodes.edge(EDGE1, "plant-a"), cloudAnswers::get, new Impatient());
         edge.update(CLOUD);
         awaitAllUp(cloud, edge);
 
@@ -148,6 +151,18 @@ class ClusterPlaneIT {
         plane.kill();
         plane.close();
         plane.update(CLOUD);
+    }
+
+    /** Asks other sites for a sign of life more often than a metered link could bear. */
+    private static final class Impatient implements Tenant {
+        @Override
+        public Config settings() {
+            return ConfigFactory.parseString(
+                    "akka.cluster.multi-data-center.failure-detector.heartbeat-interval = 5 s");
+        }
+
+        @Override
+        public void moveIn(ActorSystem system) {}
     }
 
     private ClusterPlane edge(IpAddress address, String site) throws Exception {

@@ -82,7 +82,7 @@ final class TestNodes implements AutoCloseable {
         return start(settings, () -> true, tenant);
     }
 
-    private ClusterPlane start(ClusterSettings settings, InReach inReach, Tenant tenant) {
+    ClusterPlane start(ClusterSettings settings, InReach inReach, Tenant tenant) {
         var plane = ClusterPlane.start(settings, TIMINGS, inReach, tenant);
         planes.add(plane);
         return plane;

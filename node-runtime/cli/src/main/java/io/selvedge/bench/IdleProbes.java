@@ -21,20 +21,23 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * What an edge of the demo sends by idle tunnels, before ESP; then the way to its peers is cut,
- * again and again, while no pod talks.
+ * What an edge of the demo sends by idle tunnels; then the way to its peers is cut, again and
+ * again, while no pod talks.
  */
 record IdleProbes(Path manifests, int times, Progress progress) implements Benchmark {
     private static final String NAME = "bench";
     private static final String EDGE = "edge4";
     private static final List<String> PEERS = List.of("edge1", "edge2", "edge3");
     private static final Duration PATIENCE = Duration.ofMinutes(2);
-    private static final Duration WATCHED = Duration.ofMinutes(1);
+    private static final Duration WATCHED = Duration.ofMinutes(3);
 
     /** Probes hurry for some seconds after a change. */
     private static final Duration CALM = Duration.ofSeconds(8);
 
-    private static final Pattern BYTES = Pattern.compile("bytes (\\d+)");
+    private static final Pattern COUNTED = Pattern.compile("packets (\\d+) bytes (\\d+)");
+
+    /** IPv4, UDP and ESP with AES-GCM around a packet of whole words (RFC 3948, RFC 4106). */
+    private static final int WRAPPING = 20 + 8 + 8 + 8 + 4 + 16;
 
     @Override
     public List<Figure> measure(Checkout build) {
@@ -48,24 +51,41 @@ record IdleProbes(Path manifests, int times, Progress progress) implements Bench
     }
 
     private List<Figure> bytes(Lab lab) {
-        progress.print(EDGE + " is left alone, then watched for a minute");
+        progress.print(EDGE + " is left alone, then watched for three minutes");
         await(lab, "direct");
-        Await.pass(WATCHED.dividedBy(2));
+        Await.pass(Duration.ofMinutes(1));
         lab.netns(EDGE).nft(counting("ipsec0") + counting("ipsec1"));
         Await.pass(WATCHED);
-        return List.of(
-                rate(lab, "probes-ipsec1", PEERS.size(), "edge", "bytes of probes to each edge"),
-                rate(lab, "all-ipsec1", PEERS.size(), "edgeAll", "  with gossip and membership"),
-                rate(lab, "probes-ipsec0", 1, "connector", "bytes of probes to the connector"),
-                rate(
-                        lab,
-                        "all-ipsec0",
-                        1,
-                        "connectorAll",
-                        "  with gossip, membership and reports"));
+        return Stream.of(
+                        rates(
+                                lab,
+                                "probes-ipsec1",
+                                PEERS.size(),
+                                "edge",
+                                "bytes of probes to each edge"),
+                        rates(
+                                lab,
+                                "all-ipsec1",
+                                PEERS.size(),
+                                "edgeAll",
+                                "  with gossip and membership"),
+                        rates(
+                                lab,
+                                "probes-ipsec0",
+                                1,
+                                "connector",
+                                "bytes of probes to the connector"),
+                        rates(
+                                lab,
+                                "all-ipsec0",
+                                1,
+                                "connectorAll",
+                                "  with gossip, membership and reports"))
+                .flatMap(List::stream)
+                .toList();
     }
 
-    /** What is larger asks for the MTU; TCP is tried at the port that discards. */
+    /** What is larger asks for the MTU; TCP and UDP are tried at the port that discards. */
     private static String counting(String device) {
         return """
         table inet bench {
@@ -77,7 +97,7 @@ record IdleProbes(Path manifests, int times, Progress progress) implements Bench
                 icmp type { echo-request, echo-reply } meta length > 200 return
                 counter name all-%1$s
                 meta l4proto icmp counter name probes-%1$s
-                tcp dport 9 counter name probes-%1$s
+                meta l4proto { tcp, udp } th dport 9 counter name probes-%1$s
                 tcp sport 9 counter name probes-%1$s
             }
         }
@@ -85,18 +105,23 @@ record IdleProbes(Path manifests, int times, Progress progress) implements Bench
                 .formatted(device);
     }
 
-    private static Figure rate(Lab lab, String counter, int peers, String name, String words) {
+    private static List<Figure> rates(
+            Lab lab, String counter, int peers, String name, String words) {
         var list = List.of("nft", "list", "counter", "inet", "bench", counter);
-        var bytes =
-                BYTES.matcher(Exec.must(lab.netns(EDGE).command(list), ""))
+        var counted =
+                COUNTED.matcher(Exec.must(lab.netns(EDGE).command(list), ""))
                         .results()
                         .findFirst()
                         .orElseThrow();
-        return new Figure(
-                name,
-                words,
-                Unit.RATE,
-                Double.parseDouble(bytes.group(1)) / peers / WATCHED.toSeconds());
+        double packets = Double.parseDouble(counted.group(1)) / peers / WATCHED.toSeconds();
+        double bytes = Double.parseDouble(counted.group(2)) / peers / WATCHED.toSeconds();
+        return List.of(
+                new Figure(name, words, Unit.RATE, bytes),
+                new Figure(
+                        name + "Wrapped",
+                        "    in ESP, UDP and IP",
+                        Unit.RATE,
+                        bytes + packets * WRAPPING));
     }
 
     private List<Figure> noticing(Lab lab) {
