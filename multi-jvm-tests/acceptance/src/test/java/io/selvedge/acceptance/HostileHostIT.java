@@ -5,66 +5,27 @@ package io.selvedge.acceptance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.lab.Await;
-import io.selvedge.lab.Exec;
-import io.selvedge.lab.NodeAnswer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * What a host's other inhabitants do to a node: network managers, firewalls, daemons. What is ours
- * is healed within seconds; what is theirs is named. Needs root.
+ * What a host's other inhabitants do to a node: network managers, VPNs, daemons. What is ours is
+ * healed within seconds; what is theirs is named. Needs root.
  */
-@TestMethodOrder(MethodOrderer.MethodName.class)
-class HostileHostIT {
-    /** The promise is 5 s on a machine of its own; here many nodes and tests share two cores. */
-    private static final Duration HEALED = Duration.ofSeconds(15);
-
-    private static final Duration SOON = Duration.ofSeconds(30);
-
-    /** How often TCP is tried with a peer whose pings are answered. */
-    private static final Duration TCP_TRIED = Duration.ofMinutes(1);
-
+class HostileHostIT extends HostileHost {
     private static final int DOWNLOAD = 100_000;
 
-    @SuppressWarnings("NullAway.Init") // by up(), before any test
-    private static LabUnderTest fabric;
-
-    /** What was counted that had to be. */
-    private static long inClear;
-
-    @BeforeAll
-    static void up() {
-        fabric = LabUnderTest.up("hostile");
-    }
-
-    @AfterAll
-    static void down() {
-        fabric.close();
-    }
-
-    @BeforeEach
-    void calm() {
-        fabric.awaitCalm();
-    }
-
-    @AfterEach
-    void nothingWentInClearText() {
-        long before = inClear;
-        inClear = fabric.clearTextPackets();
-        assertThat(inClear).as("packets outside ESP").isEqualTo(before);
+    @Override
+    String name() {
+        return "hostile";
     }
 
     @Test
@@ -83,6 +44,29 @@ class HostileHostIT {
     void aTunnelDeviceIsDeleted() {
         heals("ipsec0 deleted", "ip link del ipsec0");
         heals("ipsec1 deleted", "ip link del ipsec1");
+        run("cloud1", "ip link del ipsec0");
+        heals("the connector's ipsec0 deleted");
+    }
+
+    /** Its rules are those of wg-quick(8), and would lead pods' packets to the uplink. */
+    @Test
+    void aVpnTakesAllAndAFirewallIsReloaded() {
+        var way = "ip route %s " + run("ip route show default").strip() + " table 51820";
+        var all = "ip rule %s not fwmark 51820 table 51820";
+        var near = "ip rule %s table main suppress_prefixlength 0";
+        try (var _ = foreign("edge1", way.formatted("add"), way.formatted("del"));
+                var _ = foreign("edge1", all.formatted("add"), all.formatted("del"))) {
+            heals("a VPN takes all");
+            try (var talk = fabric.ping("edge1", "edge4")) {
+                LabUnderTest.untilAnswered(List.of(talk), SOON);
+                heals("all of nftables flushed", "nft flush ruleset");
+                assertThat(Await.until(HEALED, () -> run("nft list tables").contains("selvedge\n")))
+                        .isTrue();
+            }
+            try (var _ = foreign("edge1", near.formatted("add"), near.formatted("del"))) {
+                heals("a VPN looks into the main table first");
+            }
+        }
     }
 
     @Test
@@ -115,105 +99,6 @@ class HostileHostIT {
             var frozen = fabric.daemon("edge1", name);
             heals(name + " frozen", "kill -STOP " + frozen.pid());
             assertThat(Await.within(HEALED, () -> !frozen.isAlive())).as("%s ended", name).isTrue();
-        }
-    }
-
-    @Test
-    void aFirewallDropsWhatIsForwardedAndIsNamed() {
-        var chain = "chain FORWARD of table ip filter (its policy)";
-        try (var _ = foreign("edge1", "iptables -P FORWARD DROP", "iptables -P FORWARD ACCEPT")) {
-            assertNamed("edge1", "edge4", chain);
-            assertNamed("edge1", "cloud1", chain);
-        }
-        assertThat(Await.until(SOON, () -> fabric.status("edge1").isWell())).isTrue();
-
-        var firewalld =
-                """
-                add table inet firewalld
-                add chain inet firewalld filter_FORWARD { type filter hook forward priority 10; }
-                add rule inet firewalld filter_FORWARD ct state established,related accept
-                add rule inet firewalld filter_FORWARD reject with icmpx admin-prohibited
-                """;
-        try (var _ = foreign("edge1", "nft " + firewalld, "nft delete table inet firewalld")) {
-            assertNamed("edge1", "edge4", "chain filter_FORWARD of table inet firewalld");
-            assertThat(
-                            Await.until(
-                                    SOON,
-                                    () -> !tunnel("edge4", "edge1").health().equals("carries")))
-                    .as("what the firewall knows still passes, and the peer is not misled by it")
-                    .isTrue();
-        }
-        assertThat(Await.until(SOON, () -> fabric.status("edge1").isWell())).isTrue();
-
-        try (var _ =
-                foreign(
-                        "edge1",
-                        "iptables -A FORWARD -p tcp -j DROP",
-                        "iptables -D FORWARD -p tcp -j DROP")) {
-            assertThat(
-                            Await.until(
-                                    TCP_TRIED.plus(SOON.multipliedBy(3)),
-                                    () -> fault("edge1", "edge4").contains("chain FORWARD")))
-                    .as("pings pass, and nothing that pods do: %s", tunnel("edge1", "edge4"))
-                    .isTrue();
-        }
-        assertThat(Await.until(SOON, () -> fabric.status("edge1").isWell())).isTrue();
-    }
-
-    /** Nothing tells edge1 of it but its own pod, which gets no answer. */
-    @Test
-    void anothersFirewallDropsTcpAlone() {
-        var open = ": </dev/tcp/%s/7".formatted(fabric.lab().podAddress("edge4-a"));
-        try (var _ =
-                foreign(
-                        "edge4",
-                        "iptables -A FORWARD -p tcp -j DROP",
-                        "iptables -D FORWARD -p tcp -j DROP")) {
-            long began = System.nanoTime();
-            // Again and again: after a sign, as the test before may have given, a node rests.
-            assertThat(
-                            Await.until(
-                                    SOON.multipliedBy(2),
-                                    () ->
-                                            !succeeds(
-                                                            "edge1-a", "timeout", "1.5", "bash",
-                                                            "-c", open)
-                                                    && fault("edge1", "edge4").contains("TCP")))
-                    .as("%s", tunnel("edge1", "edge4"))
-                    .isTrue();
-            fabric.figure("TCP dropped by a peer, named after %.1f s".formatted(since(began)));
-        }
-        assertThat(Await.until(SOON, () -> fabric.status("edge1").isWell())).isTrue();
-    }
-
-    /** The cloud says which chain it is, and edges that it is not on their side. */
-    @Test
-    void theConnectorsFirewallDropsIke() {
-        var drop = "iptables -%s INPUT -p udp -m multiport --dports 500,4500 -j DROP";
-        try (var talk = fabric.ping("edge1", "cloud1")) {
-            try (var _ = foreign("cloud1", drop.formatted("A"), drop.formatted("D"))) {
-                assertFault("cloud1", "edge1", "chain INPUT");
-                assertFault("edge1", "cloud1", "do not pass");
-            }
-            LabUnderTest.untilAnswered(List.of(talk), SOON);
-        }
-    }
-
-    /** All that pods see is the longer way: the relay carries. */
-    @Test
-    void anEdgesFirewallDropsIkeAndADirectPathIsMissed() {
-        var drop = "iptables -%s INPUT -p udp -m multiport --dports 500,4500 -j DROP";
-        try (var _ = foreign("edge4", drop.formatted("I"), drop.formatted("D"))) {
-            assertThat(
-                            Await.until(
-                                    Duration.ofMinutes(2),
-                                    () ->
-                                            fault("edge4", "edge1").contains("chain INPUT")
-                                                    && fault("edge1", "edge4")
-                                                            .contains("10.99.4.2")))
-                    .as("%s, %s", tunnel("edge4", "edge1"), tunnel("edge1", "edge4"))
-                    .isTrue();
-            assertThat(tunnel("edge4", "edge1").health()).isEqualTo("carries");
         }
     }
 
@@ -304,33 +189,13 @@ class HostileHostIT {
     }
 
     /** The pod of before is named, and a new one is reached. */
-    private static void renumber(Path nodes, String range) {
+    private void renumber(Path nodes, String range) {
         var former = fabric.lab().podAddress("edge3-a");
         fabric.lab().applyManifests(nodes);
         assertSaid("edge3", former);
         fabric.lab().mishaps().restart("edge3-a", null, true);
         assertThat(fabric.lab().podAddress("edge3-a")).startsWith(range);
         assertAnswers("cloud1-a", fabric.lab().podAddress("edge3-a"));
-    }
-
-    private static void assertSaid(String node, String words) {
-        assertThat(Await.until(SOON, () -> faults(node).anyMatch(it -> it.contains(words))))
-                .as(() -> words + " among " + faults(node).toList())
-                .isTrue();
-    }
-
-    private static void assertAnswers(String from, String address) {
-        assertThat(Await.until(SOON.multipliedBy(2), () -> answers(from, address)))
-                .as("%s answers %s", address, from)
-                .isTrue();
-    }
-
-    private static boolean answers(String from, String address) {
-        return succeeds(from, "ping", "-c1", "-W1", address);
-    }
-
-    private static boolean succeeds(String from, String... command) {
-        return Exec.run(fabric.lab().netns(from).command(List.of(command)), "").code() == 0;
     }
 
     /** And no router says so: what is too large is found, named, and not sent. */
@@ -358,7 +223,7 @@ class HostileHostIT {
     }
 
     /** By TCP, from the pod of edge4 to that of edge1. */
-    private static String download() throws IOException {
+    private String download() throws IOException {
         var serve =
                 List.of("socat", "TCP-LISTEN:9000,reuseaddr", "SYSTEM:yes | head -c " + DOWNLOAD);
         var server = new ProcessBuilder(fabric.lab().netns("edge4-a").command(serve)).start();
@@ -372,7 +237,7 @@ class HostileHostIT {
         }
     }
 
-    private static Foreign hole(String router) {
+    private Foreign hole(String router) {
         var rules =
                 """
                 add table inet hole
@@ -382,7 +247,7 @@ class HostileHostIT {
         return foreign(router, "nft " + rules, "nft delete table inet hole");
     }
 
-    private static void restart() throws IOException {
+    private void restart() throws IOException {
         fabric.lab().process("edge1").kill();
         fabric.lab().process("edge1").start();
     }
@@ -430,41 +295,44 @@ class HostileHostIT {
         inClear = fabric.clearTextPackets();
     }
 
-    private static String netns() {
+    private String netns() {
         return fabric.lab().netns("edge1").name();
     }
 
     /** The JVM and the IKE daemons end without a word. */
-    private static void powerOff() throws IOException {
-        fabric.lab().process("edge1").kill();
-        for (var name : List.of("charon", "direct")) {
-            var daemon = fabric.daemon("edge1", name);
+    private void powerOff(String node, String... daemons) throws IOException {
+        fabric.lab().process(node).kill();
+        for (var name : daemons) {
+            var daemon = fabric.daemon(node, name);
             daemon.destroyForcibly();
             daemon.onExit().join();
         }
     }
 
     /** Another IKE daemon was first at boot; when it goes, the node takes its ports again. */
-    @Test
-    void thePortsOfIkeAreTaken() throws IOException {
-        powerOff();
-        var thief = hold(500, 4500);
-        try (var toCloud = fabric.ping("edge1", "cloud1")) {
-            fabric.lab().process("edge1").start();
-            LabUnderTest.untilAnswered(List.of(toCloud), SOON);
-            assertSaid("edge1", "UDP port");
-            assertThat(faults("edge1")).anyMatch(it -> it.contains("process " + thief.pid()));
+    @ParameterizedTest
+    @CsvSource({"edge1, charon direct", "cloud1, charon"})
+    void thePortsOfIkeAreTaken(String node, String daemons) throws IOException {
+        powerOff(node, daemons.split(" ", -1));
+        var thief = hold(node, 500, 4500);
+        try {
+            fabric.lab().process(node).start();
+            assertSaid(node, "UDP port");
+            assertThat(faults(node)).anyMatch(it -> it.contains("process " + thief.pid()));
+            assertAnswers(
+                    "edge1-a",
+                    fabric.lab().podAddress(node.equals("edge1") ? "cloud1-a" : "edge4-a"));
         } finally {
             thief.destroyForcibly();
         }
         long freed = System.nanoTime();
         fabric.awaitCalm();
         fabric.figure(
-                "ports of IKE free again: all paths at their best after %.1f s"
-                        .formatted(since(freed)));
+                "ports of IKE free again on %s: all paths at their best after %.1f s"
+                        .formatted(node, since(freed)));
     }
 
-    private static Process hold(int... ports) throws IOException {
+    private Process hold(String node, int... ports) throws IOException {
         var sockets = new StringBuilder("use IO::Socket::INET; my @held;");
         for (int port : ports) {
             sockets.append(
@@ -472,46 +340,12 @@ class HostileHostIT {
                             .formatted(port));
         }
         var command = List.of("perl", "-e", sockets + " sleep 600;");
-        return new ProcessBuilder(fabric.lab().netns("edge1").command(command)).start();
-    }
-
-    private static Stream<String> faults(String node) {
-        var status = fabric.lab().status(node);
-        return status == null ? Stream.of() : status.faults().values().stream();
-    }
-
-    private static void assertNamed(String node, String peer, String culprit) {
-        assertThat(
-                        Await.until(
-                                SOON,
-                                () -> {
-                                    var tunnel = tunnel(node, peer);
-                                    return tunnel.health().equals("dead")
-                                            && tunnel.fault().contains(culprit);
-                                }))
-                .as("%s", tunnel(node, peer))
-                .isTrue();
-    }
-
-    private static String fault(String node, String peer) {
-        var status = fabric.lab().status(node);
-        var tunnel = status == null ? null : status.tunnel(peer);
-        return tunnel == null ? "does not answer yet" : tunnel.fault();
-    }
-
-    private static void assertFault(String node, String peer, String words) {
-        assertThat(Await.until(SOON, () -> fault(node, peer).contains(words)))
-                .as(fault(node, peer))
-                .isTrue();
-    }
-
-    private static NodeAnswer.Tunnel tunnel(String node, String peer) {
-        return Objects.requireNonNull(fabric.status(node).tunnel(peer));
+        return new ProcessBuilder(fabric.lab().netns(node).command(command)).start();
     }
 
     /** Does it to edge1, whose pod then reaches the cloud and another edge again. */
-    private static void heals(String what, String... commands) {
-        Stream.of(commands).forEach(HostileHostIT::run);
+    private void heals(String what, String... commands) {
+        Stream.of(commands).forEach(this::run);
         long done = System.nanoTime();
         try (var toCloud = fabric.ping("edge1", "cloud1");
                 var toEdge = fabric.ping("edge1", "edge4")) {
@@ -519,29 +353,5 @@ class HostileHostIT {
         }
         fabric.figure("%s: healed after %.1f s".formatted(what, since(done)));
         fabric.awaitCalm();
-    }
-
-    private static double since(long start) {
-        return (System.nanoTime() - start) / 1e9;
-    }
-
-    private static String run(String command) {
-        return run("edge1", command);
-    }
-
-    private static String run(String where, String command) {
-        return fabric.run(where, command.split(" ", -1));
-    }
-
-    /** What somebody else did to a host: undone even if a test fails, for the next one's sake. */
-    @FunctionalInterface
-    private interface Foreign extends AutoCloseable {
-        @Override
-        void close();
-    }
-
-    private static Foreign foreign(String where, String command, String undo) {
-        run(where, command);
-        return () -> run(where, undo);
     }
 }

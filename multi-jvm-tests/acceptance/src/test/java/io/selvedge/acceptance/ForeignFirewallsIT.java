@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.acceptance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.lab.Await;
+import io.selvedge.lab.Cut;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What the firewall of another drops is named, and nobody says that it carries. */
+class ForeignFirewallsIT extends HostileHost {
+    /** How often TCP is tried with a peer whose pings are answered. */
+    private static final Duration TCP_TRIED = Duration.ofMinutes(2);
+
+    @Override
+    String name() {
+        return "firewalls";
+    }
+
+    @Test
+    void aFirewallDropsWhatIsForwardedAndIsNamed() {
+        var chain = "chain FORWARD of table ip filter (its policy)";
+        try (var _ = foreign("edge1", "iptables -P FORWARD DROP", "iptables -P FORWARD ACCEPT")) {
+            assertNamed("edge1", "edge4", chain);
+            assertNamed("edge1", "cloud1", chain);
+        }
+        assertThat(Await.until(SOON, () -> fabric.status("edge1").isWell())).isTrue();
+
+        var firewalld =
+                """
+                add table inet firewalld
+                add chain inet firewalld filter_FORWARD { type filter hook forward priority 10; }
+                add rule inet firewalld filter_FORWARD ct state established,related accept
+                add rule inet firewalld filter_FORWARD reject with icmpx admin-prohibited
+                """;
+        try (var _ = foreign("edge1", "nft " + firewalld, "nft delete table inet firewalld")) {
+            assertNamed("edge1", "edge4", "chain filter_FORWARD of table inet firewalld");
+            assertThat(
+                            Await.until(
+                                    SOON,
+                                    () -> !tunnel("edge4", "edge1").health().equals("carries")))
+                    .as("what the firewall knows still passes, and the peer is not misled by it")
+                    .isTrue();
+        }
+        assertThat(Await.until(SOON, () -> fabric.status("edge1").isWell())).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"tcp", "udp"})
+    void aFirewallLetsPingsPassAndNotWhatPodsDo(String protocol) {
+        var drop = "iptables -%s FORWARD -p " + protocol + " -j DROP";
+        try (var _ = foreign("edge1", drop.formatted("A"), drop.formatted("D"))) {
+            assertThat(
+                            Await.until(
+                                    TCP_TRIED.plus(SOON),
+                                    () -> fault("edge1", "edge4").contains("chain FORWARD")))
+                    .as("%s", tunnel("edge1", "edge4"))
+                    .isTrue();
+        }
+        assertThat(Await.until(SOON, () -> fabric.status("edge1").isWell())).isTrue();
+    }
+
+    /** All of its own tunnels carry. */
+    @Test
+    void theConnectorsFirewallDropsWhatItRelays() {
+        var drop = "iptables -%s FORWARD -i ipsec0 -o ipsec0 -j DROP";
+        try (var _ = foreign("cloud1", drop.formatted("A"), drop.formatted("D"))) {
+            fabric.lab().cut(Cut.of("edge3", "edge4"));
+            assertThat(
+                            Await.until(
+                                    SOON.multipliedBy(3),
+                                    () ->
+                                            faults("cloud1")
+                                                    .anyMatch(it -> it.contains("chain FORWARD"))))
+                    .isTrue();
+            assertThat(Await.until(SOON, () -> tunnel("edge3", "edge4").health().equals("dead")))
+                    .isTrue();
+        } finally {
+            fabric.lab().healAll();
+        }
+        assertThat(Await.until(SOON.multipliedBy(2), () -> fabric.status("cloud1").isWell()))
+                .isTrue();
+    }
+
+    /** Nothing tells edge1 of it but its own pod, which gets no answer. */
+    @Test
+    void anothersFirewallDropsTcpAlone() {
+        var open = ": </dev/tcp/%s/7".formatted(fabric.lab().podAddress("edge4-a"));
+        try (var _ =
+                foreign(
+                        "edge4",
+                        "iptables -A FORWARD -p tcp -j DROP",
+                        "iptables -D FORWARD -p tcp -j DROP")) {
+            long began = System.nanoTime();
+            // Again and again: after a sign, as the test before may have given, a node rests.
+            assertThat(
+                            Await.until(
+                                    SOON.multipliedBy(2),
+                                    () ->
+                                            !succeeds(
+                                                            "edge1-a", "timeout", "1.5", "bash",
+                                                            "-c", open)
+                                                    && fault("edge1", "edge4").contains("TCP")))
+                    .as("%s", tunnel("edge1", "edge4"))
+                    .isTrue();
+            fabric.figure("TCP dropped by a peer, named after %.1f s".formatted(since(began)));
+        }
+        assertThat(Await.until(SOON, () -> fabric.status("edge1").isWell())).isTrue();
+    }
+
+    /** The cloud says which chain it is, and edges that it is not on their side. */
+    @Test
+    void theConnectorsFirewallDropsIke() {
+        var drop = "iptables -%s INPUT -p udp -m multiport --dports 500,4500 -j DROP";
+        try (var talk = fabric.ping("edge1", "cloud1")) {
+            try (var _ = foreign("cloud1", drop.formatted("A"), drop.formatted("D"))) {
+                assertFault("cloud1", "edge1", "chain INPUT");
+                assertFault("edge1", "cloud1", "do not pass");
+            }
+            LabUnderTest.untilAnswered(List.of(talk), SOON);
+        }
+    }
+
+    /** All that pods see is the longer way: the relay carries. */
+    @Test
+    void anEdgesFirewallDropsIkeAndADirectPathIsMissed() {
+        var drop = "iptables -%s INPUT -p udp -m multiport --dports 500,4500 -j DROP";
+        try (var _ = foreign("edge4", drop.formatted("I"), drop.formatted("D"))) {
+            assertThat(
+                            Await.until(
+                                    Duration.ofMinutes(2),
+                                    () ->
+                                            fault("edge4", "edge1").contains("chain INPUT")
+                                                    && fault("edge1", "edge4")
+                                                            .contains("10.99.4.2")))
+                    .as("%s, %s", tunnel("edge4", "edge1"), tunnel("edge1", "edge4"))
+                    .isTrue();
+            assertThat(tunnel("edge4", "edge1").health()).isEqualTo("carries");
+        }
+    }
+
+    private void assertNamed(String node, String peer, String culprit) {
+        assertThat(
+                        Await.until(
+                                SOON,
+                                () -> {
+                                    var tunnel = tunnel(node, peer);
+                                    return tunnel.health().equals("dead")
+                                            && tunnel.fault().contains(culprit);
+                                }))
+                .as("%s", tunnel(node, peer))
+                .isTrue();
+    }
+
+    private void assertFault(String node, String peer, String words) {
+        assertThat(Await.until(SOON, () -> fault(node, peer).contains(words)))
+                .as(fault(node, peer))
+                .isTrue();
+    }
+}

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.acceptance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.lab.Await;
+import io.selvedge.lab.Exec;
+import io.selvedge.lab.NodeAnswer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+
+/** The demo's lab, to whose hosts a test does what their other inhabitants might. Needs root. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.MethodName.class)
+abstract class HostileHost {
+    /** The promise is 5 s on a machine of its own; here many nodes and tests share two cores. */
+    static final Duration HEALED = Duration.ofSeconds(15);
+
+    static final Duration SOON = Duration.ofSeconds(30);
+
+    @SuppressWarnings("NullAway.Init") // by up(), before any test
+    LabUnderTest fabric;
+
+    /** What was counted that had to be. */
+    long inClear;
+
+    /** Of the lab. */
+    abstract String name();
+
+    @BeforeAll
+    void up() {
+        fabric = LabUnderTest.up(name());
+    }
+
+    @AfterAll
+    void down() {
+        fabric.close();
+    }
+
+    @BeforeEach
+    void calm() {
+        fabric.awaitCalm();
+    }
+
+    @AfterEach
+    void nothingWentInClearText() {
+        long before = inClear;
+        inClear = fabric.clearTextPackets();
+        assertThat(inClear).as("packets outside ESP").isEqualTo(before);
+    }
+
+    void assertSaid(String node, String words) {
+        assertThat(Await.until(SOON, () -> faults(node).anyMatch(it -> it.contains(words))))
+                .as(() -> words + " among " + faults(node).toList())
+                .isTrue();
+    }
+
+    void assertAnswers(String from, String address) {
+        assertThat(Await.until(SOON.multipliedBy(2), () -> answers(from, address)))
+                .as("%s answers %s", address, from)
+                .isTrue();
+    }
+
+    boolean answers(String from, String address) {
+        return succeeds(from, "ping", "-c1", "-W1", address);
+    }
+
+    boolean succeeds(String from, String... command) {
+        return Exec.run(fabric.lab().netns(from).command(List.of(command)), "").code() == 0;
+    }
+
+    Stream<String> faults(String node) {
+        var status = fabric.lab().status(node);
+        return status == null ? Stream.of() : status.faults().values().stream();
+    }
+
+    String fault(String node, String peer) {
+        var status = fabric.lab().status(node);
+        var tunnel = status == null ? null : status.tunnel(peer);
+        return tunnel == null ? "does not answer yet" : tunnel.fault();
+    }
+
+    NodeAnswer.Tunnel tunnel(String node, String peer) {
+        return Objects.requireNonNull(fabric.status(node).tunnel(peer));
+    }
+
+    double since(long start) {
+        return (System.nanoTime() - start) / 1e9;
+    }
+
+    String run(String command) {
+        return run("edge1", command);
+    }
+
+    String run(String where, String command) {
+        return fabric.run(where, command.split(" ", -1));
+    }
+
+    /** What somebody else did to a host: undone even if a test fails, for the next one's sake. */
+    @FunctionalInterface
+    interface Foreign extends AutoCloseable {
+        @Override
+        void close();
+    }
+
+    Foreign foreign(String where, String command, String undo) {
+        run(where, command);
+        return () -> run(where, undo);
+    }
+}
