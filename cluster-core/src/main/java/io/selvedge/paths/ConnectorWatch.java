@@ -25,6 +25,9 @@ final class ConnectorWatch {
     /** Lost of these, where another lost none: then a connector loses probes. */
     private static final int LOSSY = WINDOW / 3;
 
+    /** Lost in a row: that was a cut, and says nothing of what is lost after it. */
+    private static final int CUT = WINDOW / 2;
+
     /** Two answers may pass each other, and one probe may be lost anywhere. */
     private static final int CHANCE = 2;
 
@@ -55,7 +58,7 @@ final class ConnectorWatch {
 
         /** What a witness loses itself is the uplink's doing, and may hit others harder. */
         boolean losesMore(int least, Course witness) {
-            return lost() >= least + 3 * witness.lost();
+            return witness.soundSince != NEVER && lost() >= least + 3 * witness.lost();
         }
 
         int behind() {
@@ -79,6 +82,9 @@ final class ConnectorWatch {
             return false;
         }
         own.missed.clear();
+        if (own.soundSince == NEVER || Long.numberOfTrailingZeros(~own.losses) >= CUT) {
+            courses.values().forEach(course -> course.losses = 0); // Only like times compare.
+        }
         own.note(false);
         if (own.soundSince == NEVER) {
             own.soundSince = now;
@@ -121,9 +127,7 @@ final class ConnectorWatch {
                 Long.numberOfTrailingZeros(own.losses) < MISSES
                         && others(own)
                                 .anyMatch(other ->
-                                        other.soundSince != NEVER
-                                                && other.behind() == 0
-                                                && own.losesMore(LOSSY, other));
+                                        other.behind() == 0 && own.losesMore(LOSSY, other));
         return outdone ? "it loses probes, while another connector loses hardly any" : null;
     }
 

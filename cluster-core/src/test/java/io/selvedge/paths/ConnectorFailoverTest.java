@@ -122,6 +122,30 @@ class ConnectorFailoverTest {
     }
 
     @Test
+    void n7_aConnectorThatReturnsIsNoWitnessOfWhatWasLostBefore() {
+        var stayed = Fabrics.underlay(0);
+        var returned = Fabrics.underlay(SECOND);
+        var watch = new ConnectorWatch();
+        watch.watch(Set.of(stayed));
+        watch.answered(stayed, 0);
+        IntStream.range(0, 15).forEach(at -> watch.missed(stayed, at));
+
+        watch.watch(Set.of(stayed, returned));
+        watch.answered(returned, 60_000);
+
+        assertThat(watch.fault(stayed)).isNull();
+    }
+
+    @Test
+    void n7_whoIsNotBackAfterACutOfTheUplinkIsLeftSoon() {
+        var edge = settled();
+        run(edge, 15_000, _ -> false, _ -> false);
+        Predicate<String> other = Predicate.not(edge.best()::equals);
+        run(edge, 1_700, other, other);
+        assertThat(edge.takes()).isNotIn(edge.best(), "none");
+    }
+
+    @Test
     void n7_answersThatAReturningConnectorGivesAtOnceCondemnNoOther() {
         var sound = Fabrics.underlay(0);
         var slow = Fabrics.underlay(SECOND);
