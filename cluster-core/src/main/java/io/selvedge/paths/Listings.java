@@ -39,7 +39,9 @@ public final class Listings {
     }
 
     private static boolean hasLostChild(Association earlier, Association later) {
-        return later.state() == Association.State.ESTABLISHED
+        // A daemon that started anew gives the same numbers to others.
+        return later.connection().equals(earlier.connection())
+                && later.state() == Association.State.ESTABLISHED
                 && earlier.children().stream()
                         .anyMatch(child ->
                                 later.children().stream()

@@ -167,7 +167,7 @@ class OperationsIT {
             fabric.lab().cut(Cut.of("edge3", null));
             attempt(
                     "edge1",
-                    "ip route add default via 192.168.50.1 table 99; ip rule add priority 10 to 10.244.4.99 table 99");
+                    "ip route add default via 192.168.50.1 table 99; ip rule add priority 209 to 10.244.4.99 table 99");
             attempt("edge1-a", "ping -c1 -W1 10.244.4.99");
             attempt(
                     "edge1-b",

@@ -31,7 +31,8 @@ record EdgeReboot(Path manifests, int busy) implements Benchmark {
     private static final String POWER_OFF =
             """
             nft flush ruleset
-            for rule in 90 91 100 210 220 40000; do ip rule del priority $rule; done
+            while ip rule del protocol 83 2>/dev/null; do :; done
+            for rule in 220 40000; do ip rule del priority $rule; done
             ip route flush table all proto 83
             ip link del selvedge-probe
             ip link del selvedge0

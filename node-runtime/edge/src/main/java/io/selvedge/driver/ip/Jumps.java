@@ -26,10 +26,9 @@ import java.util.stream.Stream;
  * @param rules from {@code ip -j -d rule show}, of one family
  */
 record Jumps(List<Map<String, Object>> rules, boolean v6) {
-    private record Jump(Cidr to, long priority) {
+    private record Jump(Cidr to, long priority, long target) {
         String words() {
-            return IpBatch.rule(
-                    "to %s goto %d".formatted(to, NodeDefaults.FIRST_PRIORITY), (int) priority);
+            return IpBatch.rule("to %s goto %d".formatted(to, target), (int) priority);
         }
     }
 
@@ -70,38 +69,48 @@ record Jumps(List<Map<String, Object>> rules, boolean v6) {
 
     /** None over the kernel's own rule for the host's addresses, which some have moved. */
     private List<Jump> wanted() {
+        var guarded = guarded();
         var others =
                 rules.stream()
                         .filter(rule ->
                                 !IpListing.isOurRule(rule)
                                         && number(rule, "priority") > 1
-                                        && number(rule, "priority") < NodeDefaults.FIRST_PRIORITY)
+                                        && number(rule, "priority") < NodeDefaults.FIRST_PRIORITY
+                                        && mayTake(rule, guarded))
                         .toList();
         if (others.isEmpty()
-                || ours(NodeDefaults.FIRST_PRIORITY).findAny().isEmpty()
                 || others.stream().anyMatch(rule -> text(rule, "table").equals("local"))) {
             return List.of();
         }
         long before = number(others.getFirst(), "priority") - 1;
-        return guarded().stream().map(to -> new Jump(to, before)).toList();
+        long target =
+                ours().mapToLong(rule -> number(rule, "priority"))
+                        .filter(priority -> priority >= NodeDefaults.FIRST_PRIORITY)
+                        .min()
+                        .orElse(NodeDefaults.LAST_PRIORITY);
+        return guarded.stream().map(to -> new Jump(to, before, target)).toList();
+    }
+
+    private boolean mayTake(Map<String, Object> rule, Set<Cidr> prefixes) {
+        return !rule.containsKey("dst")
+                || rule.containsKey("not")
+                || prefixes.stream().anyMatch(to(rule)::overlaps);
     }
 
     private List<Jump> standing() {
-        return rules.stream()
-                .filter(rule -> IpListing.isOurRule(rule) && rule.containsKey("goto"))
-                .map(rule -> new Jump(to(rule), number(rule, "priority")))
+        return ours().filter(rule -> rule.containsKey("goto"))
+                .map(rule -> new Jump(to(rule), number(rule, "priority"), number(rule, "goto")))
                 .toList();
     }
 
     private Set<Cidr> guarded() {
-        return ours(NodeDefaults.LAST_PRIORITY)
+        return ours().filter(rule -> number(rule, "priority") == NodeDefaults.LAST_PRIORITY)
                 .map(this::to)
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    private Stream<Map<String, Object>> ours(int priority) {
-        return rules.stream()
-                .filter(rule -> IpListing.isOurRule(rule) && number(rule, "priority") == priority);
+    private Stream<Map<String, Object>> ours() {
+        return rules.stream().filter(IpListing::isOurRule);
     }
 
     private Cidr to(Map<String, Object> rule) {
