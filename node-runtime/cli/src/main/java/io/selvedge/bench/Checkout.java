@@ -65,6 +65,10 @@ public final class Checkout implements AutoCloseable {
         return name;
     }
 
+    boolean isFormer() {
+        return temporary;
+    }
+
     public Path file(String path) {
         return folder.resolve(path);
     }

@@ -59,7 +59,11 @@ record Comparison(Series current, @Nullable Series former) {
                     now.get(i).words(),
                     before.get(i).text(),
                     now.get(i).text(),
-                    String.format(Locale.ROOT, "%.2f", now.get(i).value() / before.get(i).value()));
+                    (before.get(i).isBound() ? "below " : "")
+                            + String.format(
+                                    Locale.ROOT,
+                                    "%.2f",
+                                    now.get(i).value() / before.get(i).value()));
         }
         return table.toString();
     }
@@ -72,7 +76,9 @@ record Comparison(Series current, @Nullable Series former) {
             var before = former.medians();
             for (int i = 0; i < before.size(); i++) {
                 double ratio = current.medians().get(i).value() / before.get(i).value();
-                ratios.put(before.get(i).name(), Math.round(ratio * 1_000) / 1_000.0);
+                ratios.put(
+                        before.get(i).name() + (before.get(i).isBound() ? "AtMost" : ""),
+                        Math.round(ratio * 1_000) / 1_000.0);
             }
             document.put("ratios", ratios);
             document.put("former", former.document());

@@ -37,12 +37,7 @@ record Convergence(int edges, int busy, Progress progress) implements Benchmark 
             var manifests = Files.createTempDirectory("selvedge-converge-");
             try {
                 CommunityOnALan.write(edges, manifests);
-                return List.of(
-                        new Figure(
-                                "quiet",
-                                "all pods answer",
-                                Unit.SECONDS,
-                                besideLoops(build, manifests)));
+                return List.of(besideLoops(build, manifests));
             } finally {
                 remove(manifests);
             }
@@ -51,7 +46,7 @@ record Convergence(int edges, int busy, Progress progress) implements Benchmark 
         }
     }
 
-    private double besideLoops(Checkout build, Path manifests) {
+    private Figure besideLoops(Checkout build, Path manifests) {
         try (var _ = new BusyLoops(busy)) {
             return time(build, manifests);
         } finally {
@@ -60,7 +55,7 @@ record Convergence(int edges, int busy, Progress progress) implements Benchmark 
         }
     }
 
-    private double time(Checkout build, Path manifests) {
+    private Figure time(Checkout build, Path manifests) {
         var up =
                 Thread.ofVirtual()
                         .start(() -> {
@@ -81,13 +76,15 @@ record Convergence(int edges, int busy, Progress progress) implements Benchmark 
         int told = 0;
         while (answered.size() < pairs) {
             if (System.nanoTime() - start > PATIENCE.toNanos()) {
-                throw new LabException(
+                var said =
                         "%s: %d of %d pairs of pods have answered after %d minutes"
                                 .formatted(
-                                        build.name(),
-                                        answered.size(),
-                                        pairs,
-                                        PATIENCE.toMinutes()));
+                                        build.name(), answered.size(), pairs, PATIENCE.toMinutes());
+                if (!build.isFormer()) {
+                    throw new LabException(said);
+                }
+                progress.print(said);
+                break;
             }
             Await.pass(PAUSE);
             find(pods);
@@ -101,7 +98,11 @@ record Convergence(int edges, int busy, Progress progress) implements Benchmark 
         }
         double seconds = since(start);
         up.interrupt();
-        return seconds;
+        return new Figure(
+                "quiet",
+                "all pods answer",
+                answered.size() < pairs ? Unit.SECONDS_AT_LEAST : Unit.SECONDS,
+                seconds);
     }
 
     private void find(TreeMap<String, String> pods) {

@@ -18,8 +18,14 @@ public record Figure(String name, String words, Unit unit, double value) {
         /** Of processor time in each second. */
         MILLISECONDS,
         SECONDS,
+        /** That were waited in vain: no time, but a bound of it. */
+        SECONDS_AT_LEAST,
         /** Pieces in each second. */
         RATE
+    }
+
+    boolean isBound() {
+        return unit == Unit.SECONDS_AT_LEAST;
     }
 
     Figure of(double other) {
@@ -34,7 +40,7 @@ public record Figure(String name, String words, Unit unit, double value) {
         return switch (unit) {
             case BYTES, PIECES -> Math.round(value);
             case MILLISECONDS, RATE -> Math.round(value * 1_000) / 1_000.0;
-            case SECONDS -> Math.round(value * 10_000) / 10_000.0;
+            case SECONDS, SECONDS_AT_LEAST -> Math.round(value * 10_000) / 10_000.0;
         };
     }
 
@@ -47,6 +53,7 @@ public record Figure(String name, String words, Unit unit, double value) {
                     value < 0.1
                             ? String.format(Locale.ROOT, "%.1f ms", value * 1_000)
                             : String.format(Locale.ROOT, "%.2f s", value);
+            case SECONDS_AT_LEAST -> String.format(Locale.ROOT, "above %.0f s", value);
             case RATE -> String.format(Locale.ROOT, "%.1f /s", value);
         };
     }

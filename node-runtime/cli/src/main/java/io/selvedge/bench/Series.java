@@ -24,7 +24,12 @@ record Series(String build, List<List<Figure>> rounds) {
         int middle = values.length / 2;
         double value =
                 values.length % 2 == 1 ? values[middle] : (values[middle - 1] + values[middle]) / 2;
-        return rounds.getFirst().get(quantity).of(value);
+        return rounds.stream()
+                .map(round -> round.get(quantity))
+                .filter(Figure::isBound)
+                .findFirst()
+                .orElse(rounds.getFirst().get(quantity))
+                .of(value);
     }
 
     Map<String, Object> document() {
@@ -37,7 +42,8 @@ record Series(String build, List<List<Figure>> rounds) {
 
     private static Map<String, Object> values(List<Figure> figures) {
         var values = new LinkedHashMap<String, Object>();
-        figures.forEach(figure -> values.put(figure.name(), figure.rounded()));
+        figures.forEach(figure ->
+                values.put(figure.name() + (figure.isBound() ? "AtLeast" : ""), figure.rounded()));
         return values;
     }
 }

@@ -51,6 +51,19 @@ class ComparisonTest {
     }
 
     @Test
+    void aDeadlineIsNeverTakenForATime() {
+        var waited = new Figure("quiet", "all answer", Unit.SECONDS_AT_LEAST, 900);
+        var took = new Figure("quiet", "all answer", Unit.SECONDS, 180);
+        var compared =
+                new Comparison(
+                        new Series("now", List.of(List.of(took))),
+                        new Series("then", List.of(List.of(took.of(900)), List.of(waited))));
+
+        assertThat(compared.document().get("ratios")).isEqualTo(Map.of("quietAtMost", 0.2));
+        assertThat(compared.table()).contains("above 900 s", "below 0.20");
+    }
+
+    @Test
     void aBuildAloneHasNoRatios() {
         var alone = new Comparison(CURRENT, null);
         assertThat(alone.document()).containsOnlyKeys("current");
