@@ -85,10 +85,13 @@ record IdleProbes(Path manifests, int times, Progress progress) implements Bench
                 .toList();
     }
 
-    /** What is larger asks for the MTU; TCP and UDP are tried at the port that discards. */
+    /**
+     * In a table that the node takes for its own, or it would probe anew. What is larger asks for
+     * the MTU; TCP and UDP are tried at the port that discards.
+     */
     private static String counting(String device) {
         return """
-        table inet bench {
+        table inet selvedge-bench {
             counter probes-%1$s {}
             counter all-%1$s {}
             chain %1$s {
@@ -107,7 +110,7 @@ record IdleProbes(Path manifests, int times, Progress progress) implements Bench
 
     private static List<Figure> rates(
             Lab lab, String counter, int peers, String name, String words) {
-        var list = List.of("nft", "list", "counter", "inet", "bench", counter);
+        var list = List.of("nft", "list", "counter", "inet", "selvedge-bench", counter);
         var counted =
                 COUNTED.matcher(Exec.must(lab.netns(EDGE).command(list), ""))
                         .results()

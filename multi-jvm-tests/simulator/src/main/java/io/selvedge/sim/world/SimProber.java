@@ -17,7 +17,7 @@ import java.util.TreeSet;
  */
 final class SimProber implements Prober {
     /** Between two probes while all is well: of a path, and of one of several connectors. */
-    static final long PATH_MILLIS = 2_200;
+    static final long PATH_MILLIS = 2_000;
 
     static final long CONNECTOR_MILLIS = 400;
 

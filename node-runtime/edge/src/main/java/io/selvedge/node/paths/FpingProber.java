@@ -72,7 +72,7 @@ public final class FpingProber implements Prober {
     /** What is asked, and so how often while all is well. */
     public enum Use {
         /** Whether a tunnel still carries: packets are lost until that is noticed. */
-        PATH(2_200, 250),
+        PATH(2_000, 250),
 
         /** Whether one of several connectors does: another could carry at once. */
         CONNECTOR(400, 250),
