@@ -157,7 +157,7 @@ record NodeParts(
     public Behavior<HealthActor.Command> health(Consumer<NodeInput> core) {
         var host = new Commands(List.of());
         if (identity.grant().isConnector()) {
-            Tripwire.UNRELAYED.stretch(host, kernel, new RelayTrace(host, board.faults()));
+            stretch(Tripwire.UNRELAYED, new RelayTrace(host, board.faults()));
         }
         return HealthActor.create(
                 new HealthActor.Parts(
@@ -177,11 +177,17 @@ record NodeParts(
                                                 : alertness),
                         IkeKnocker::new,
                         kernel::onForeignRule,
-                        listener -> Tripwire.UNANSWERED.stretch(host, kernel, listener),
+                        listener -> stretch(Tripwire.UNANSWERED, listener),
                         alertness::raise,
                         Node.PRESSURE::isHigh,
                         core.andThen(new ReturningPeers(cluster::reconnect)),
                         board));
+    }
+
+    private void stretch(Tripwire wire, Runnable listener) {
+        var stretched = wire.stretch(new Commands(List.of()), listener);
+        kernel.onUsedUp(wire.tableName(), stretched::trip);
+        kernel.onChange(stretched::renew);
     }
 
     @Override

@@ -3,7 +3,6 @@
 package io.selvedge.driver.nft;
 
 import io.selvedge.driver.Commands;
-import io.selvedge.driver.ip.KernelMonitor;
 import io.selvedge.plan.NodeDefaults;
 import java.io.IOException;
 import java.time.Duration;
@@ -80,31 +79,37 @@ public enum Tripwire {
         return "inet " + name;
     }
 
+    /** The name alone, by which the kernel tells of its quota. */
+    public String tableName() {
+        return name;
+    }
+
     /**
-     * Has the kernel watch, soon, and again whenever something of ours was taken from it.
+     * Has the kernel watch, soon.
      *
      * @param listener run in a thread of its own; until it returns, the table stays as it is
      */
-    public void stretch(Commands commands, KernelMonitor kernel, Runnable listener) {
+    public Stretched stretch(Commands commands, Runnable listener) {
         var wire = new Stretched(commands, listener);
-        kernel.onUsedUp(name, wire::trip);
-        kernel.onChange(wire::renew);
         wire.renew();
+        return wire;
     }
 
-    private final class Stretched {
+    /** One on a machine. Thread-safe. */
+    public final class Stretched {
         private final Commands commands;
         private final Runnable listener;
         private final AtomicBoolean rests = new AtomicBoolean();
         private final AtomicBoolean tells = new AtomicBoolean();
         private volatile long restsUntil = System.nanoTime();
 
-        Stretched(Commands commands, Runnable listener) {
+        private Stretched(Commands commands, Runnable listener) {
             this.commands = commands;
             this.listener = listener;
         }
 
-        void trip() {
+        /** The kernel has said that the quota is used up. */
+        public void trip() {
             if (tells.compareAndSet(false, true)) {
                 Thread.ofVirtual().name(name).start(this::tell);
             }
@@ -119,7 +124,8 @@ public enum Tripwire {
             }
         }
 
-        void renew() {
+        /** Has the table made anew, soon: somebody may have taken it. */
+        public void renew() {
             if (rests.compareAndSet(false, true)) {
                 long pause = Math.max(restsUntil - System.nanoTime(), SETTLING.toNanos());
                 Thread.ofVirtual()

@@ -44,7 +44,8 @@ class TripwireNetnsIT {
     @Test
     void aPodThatIsNotAnsweredIsASign() {
         try (var kernel = node.inside(() -> new KernelMonitor(node.commands(), Set.of()))) {
-            Tripwire.UNANSWERED.stretch(node.commands(), kernel, signs::incrementAndGet);
+            var wire = Tripwire.UNANSWERED.stretch(node.commands(), signs::incrementAndGet);
+            kernel.onUsedUp(Tripwire.UNANSWERED.tableName(), wire::trip);
             await().until(() -> node.exec("nft list tables").contains(Tripwire.UNANSWERED.table()));
 
             assertThat(talks()).as("refused, which is an answer").isFalse();
