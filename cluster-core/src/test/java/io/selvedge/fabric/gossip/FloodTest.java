@@ -4,6 +4,7 @@ package io.selvedge.fabric.gossip;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.management.ThreadMXBean;
 import io.selvedge.fabric.gossip.Gossip.Nearness;
 import io.selvedge.fabric.index.ScopeHashes;
 import io.selvedge.fabric.record.SignedRecord;
@@ -20,7 +21,6 @@ import io.selvedge.wire.GossipMessage.Pull;
 import io.selvedge.wire.GossipMessage.Push;
 import io.selvedge.wire.GossipMessage.Summary;
 import java.lang.management.ManagementFactory;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -34,7 +34,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * What a valid node can make a connector of ten thousand do by asking without end: as much as its
- * datagrams are let in, of one kind of message each.
+ * datagrams are let in, of one kind of message each. Work is counted here; {@code selvedge bench
+ * flood} times it.
  */
 class FloodTest {
     private static final int NODES = 10_000;
@@ -43,9 +44,13 @@ class FloodTest {
     /** What a sender's rate lets in of the smallest datagrams between two ticks. */
     private static final int MESSAGES = 500;
 
+    /** Three times what the dearest takes; any that is answered without end takes a gigabyte. */
+    private static final long ALLOCATED_A_TICK_MAX = 48 << 20;
+
     private final Lone hub = new Lone(Subscriptions.ALL, GossipSettings.DEFAULT, 1);
 
-    record Flood(String kind, IntFunction<GossipMessage> message) {
+    /** Those that make the connector go through all that it holds are heeded a few times a tick. */
+    record Flood(String kind, int heededATickMax, IntFunction<GossipMessage> message) {
         @Override
         public String toString() {
             return kind;
@@ -54,14 +59,20 @@ class FloodTest {
 
     static Stream<Flood> floods() {
         return Stream.of(
-                new Flood("summaries", i -> new Summary(KeptScopes.ALL, KeptScopes.ALL, hash(i))),
-                new Flood("interests", FloodTest::interests),
-                new Flood("buckets", i -> new Buckets(null, 10, i % 1_000, longs(i))),
-                new Flood("many buckets", i -> new Buckets(null, 10, 0, everyOther(i))),
-                new Flood("digests", i -> new Digests(null, longs(-1 - i), List.of())),
-                new Flood("listings", i -> new Listing(Lone.FABRIC, null, hash(-1 - i), List.of())),
-                new Flood("pulls", i -> new Pull(Lone.FABRIC, List.of(hash(i)))),
-                new Flood("pushes", i -> new Push(List.of(record(i % NODES).bytes()))));
+                new Flood(
+                        "summaries",
+                        MESSAGES,
+                        i -> new Summary(KeptScopes.ALL, KeptScopes.ALL, hash(i))),
+                new Flood("interests", MESSAGES, FloodTest::interests),
+                new Flood("buckets", MESSAGES, i -> new Buckets(null, 10, i % 1_000, longs(i))),
+                new Flood("many buckets", 3, i -> new Buckets(null, 10, 0, everyOther(i))),
+                new Flood("digests", 3, i -> new Digests(null, longs(-1 - i), List.of())),
+                new Flood(
+                        "listings",
+                        3,
+                        i -> new Listing(Lone.FABRIC, null, hash(-1 - i), List.of())),
+                new Flood("pulls", MESSAGES, i -> new Pull(Lone.FABRIC, List.of(hash(i)))),
+                new Flood("pushes", MESSAGES, i -> new Push(List.of(record(i % NODES).bytes()))));
     }
 
     @BeforeEach
@@ -81,16 +92,16 @@ class FloodTest {
         for (int tick = 0; tick < 4; tick++) {
             send(flood, tick);
         }
-        long start = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
+        var memory = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+        long before = memory.getCurrentThreadAllocatedBytes();
+        long heeded = 0;
         for (int tick = 0; tick < TICKS; tick++) {
-            send(flood, tick);
+            heeded += send(flood, tick);
         }
-        var taken =
-                Duration.ofNanos(
-                        ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() - start);
-        var second = taken.dividedBy(GossipSettings.DEFAULT.tick().multipliedBy(TICKS).toSeconds());
-        System.out.printf("a flood of %s: %d ms a second%n", flood, second.toMillis());
-        assertThat(second).isLessThan(Duration.ofMillis(100));
+        long allocated = memory.getCurrentThreadAllocatedBytes() - before;
+
+        assertThat(heeded).isBetween(1L, (long) TICKS * flood.heededATickMax());
+        assertThat(allocated).isLessThan(TICKS * ALLOCATED_A_TICK_MAX);
     }
 
     @Test
@@ -122,11 +133,15 @@ class FloodTest {
         assertThat(sent).isBetween(allowed * 9 / 10, allowed + 1);
     }
 
-    private void send(Flood flood, int tick) {
+    /** Returns how many of the messages were looked at. */
+    private int send(Flood flood, int tick) {
         hub.tick();
+        int heeded = 0;
         for (int i = 0; i < MESSAGES; i++) {
-            hub.receive(Lone.peer(1), flood.message().apply(tick * MESSAGES + i));
+            var effects = hub.receive(Lone.peer(1), flood.message().apply(tick * MESSAGES + i));
+            heeded += Lone.refusals(effects).contains(Refusal.RATE) ? 0 : 1;
         }
+        return heeded;
     }
 
     private static SignedRecord record(int node) {

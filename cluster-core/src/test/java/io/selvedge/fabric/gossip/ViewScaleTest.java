@@ -11,6 +11,7 @@ import static io.selvedge.fabric.gossip.Statements.said;
 import static io.selvedge.fabric.gossip.Statements.scope;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.management.ThreadMXBean;
 import io.selvedge.fabric.record.Statement;
 import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Cidr;
@@ -18,14 +19,14 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Scope;
-import java.time.Duration;
+import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** What a connector of ten thousand nodes pays; the bounds are far above what was measured. */
+/** What a connector of ten thousand nodes pays, in memory; {@code ViewBenchmark} times it. */
 class ViewScaleTest {
     private static final int NODES = 10_000;
     private static final int CHANGES = 200;
@@ -36,20 +37,19 @@ class ViewScaleTest {
         for (int node = 0; node < NODES; node++) {
             statements.addAll(of(node, 1));
         }
-        long start = System.nanoTime();
+        var memory = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+        long start = memory.getCurrentThreadAllocatedBytes();
         var view = View.of(statements, ROOT);
-        var whole = Duration.ofNanos(System.nanoTime() - start);
+        long whole = memory.getCurrentThreadAllocatedBytes() - start;
         assertThat(view.grants()).hasSize(NODES);
 
-        start = System.nanoTime();
+        start = memory.getCurrentThreadAllocatedBytes();
         for (int node = 0; node < CHANGES; node++) {
             view = view.update(Map.<Scope, List<Statement>>of(scope(node), of(node, 2)));
         }
-        var one = Duration.ofNanos((System.nanoTime() - start) / CHANGES);
+        long one = (memory.getCurrentThreadAllocatedBytes() - start) / CHANGES;
 
-        System.out.printf("view of %d nodes: %s, one change: %s%n", NODES, whole, one);
-        assertThat(whole).isLessThan(Duration.ofSeconds(20));
-        assertThat(one).isLessThan(Duration.ofMillis(100));
+        assertThat(one).isLessThan(whole / 10);
     }
 
     private static List<Statement> of(int node, int sequence) {
