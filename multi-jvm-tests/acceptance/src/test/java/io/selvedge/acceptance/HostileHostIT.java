@@ -30,14 +30,51 @@ class HostileHostIT extends HostileHost {
 
     @Test
     void aNetworkManagerRemovesRulesAndRoutesItDoesNotKnow() {
+        var before = routing("edge1");
         heals(
                 "rules and routes removed",
                 "ip rule flush",
                 "ip rule add priority 32766 lookup main",
+                "ip rule add priority 32767 lookup default",
                 "ip route flush table 219",
                 "ip route flush table 220",
                 "ip route flush table 221",
                 "ip route flush proto 83");
+        assertRoutes("edge1", before);
+    }
+
+    /** One by one, and while no node runs. */
+    @Test
+    void aNetworkManagerRemovesWhatTheDaemonsLaid() {
+        for (var node : List.of("edge1", "cloud1")) {
+            var before = routing(node);
+            assertThat(before).anyMatch(line -> line.contains("table 220"));
+            run(node, "ip route flush table 220");
+            assertRoutes(node, before);
+            run(node, "ip rule del priority 220");
+            assertRoutes(node, before);
+        }
+        var before = routing("edge1");
+        fabric.lab().process("edge1").kill();
+        run("ip route flush table 221");
+        run("ip rule del priority 40000");
+        fabric.lab().process("edge1").start();
+        fabric.awaitCalm();
+        assertRoutes("edge1", before);
+    }
+
+    private void assertRoutes(String node, List<String> expected) {
+        var _ = Await.until(HEALED, () -> routing(node).equals(expected));
+        assertThat(routing(node)).isEqualTo(expected);
+    }
+
+    /** Which of a node's addresses a daemon names as the source is its own affair. */
+    private List<String> routing(String node) {
+        return (run(node, "ip rule show") + run(node, "ip -4 route show table all"))
+                .lines()
+                .map(line -> line.replaceFirst("proto static src \\S+", "proto static"))
+                .sorted()
+                .toList();
     }
 
     @Test

@@ -3,6 +3,7 @@
 package io.selvedge.node;
 
 import io.selvedge.driver.IpsecBackend;
+import io.selvedge.driver.ip.KernelMonitor;
 import io.selvedge.driver.ipsec.Charon;
 import io.selvedge.driver.ipsec.CharonIpsec;
 import io.selvedge.driver.ipsec.CharonSettings;
@@ -21,20 +22,26 @@ import org.jspecify.annotations.Nullable;
  */
 record IkeDaemons(Charon relay, @Nullable Charon direct, OwnIkeKey key) {
     /**
-     * @param replaced told why a daemon is, each time; on any thread
+     * @param healed told why a daemon is replaced, or what was put back; on any thread
      */
-    static IkeDaemons of(NodeSettings settings, Identity identity, Consumer<String> replaced)
+    static IkeDaemons of(NodeSettings settings, Identity identity, Consumer<String> healed)
             throws IOException {
         var esp = Esp.named(settings.backend());
         var key = OwnIkeKey.read(identity.ikeKeyFile(), identity.grant().ikeKey());
         if (identity.grant().isConnector()) {
             var only = CharonSettings.connector(settings.dataDir(), settings.charon());
-            return new IkeDaemons(new Charon(only, esp, null, replaced), null, key);
+            return new IkeDaemons(new Charon(only, esp, null, healed), null, key);
         }
         var first = CharonSettings.relay(settings.dataDir(), settings.charon());
-        var relay = new Charon(first, esp, null, replaced);
+        var relay = new Charon(first, esp, null, healed);
         var direct = CharonSettings.direct(settings.dataDir(), settings.charon());
-        return new IkeDaemons(relay, new Charon(direct, esp, relay, replaced), key);
+        return new IkeDaemons(relay, new Charon(direct, esp, relay, healed), key);
+    }
+
+    void watch(KernelMonitor kernel) {
+        for (var daemon : direct == null ? List.of(relay) : List.of(relay, direct)) {
+            kernel.onLoss(daemon.routing().table(), daemon.routing()::doubt);
+        }
     }
 
     /** A new client of the daemon for the tunnels to connectors; each actor has its own. */

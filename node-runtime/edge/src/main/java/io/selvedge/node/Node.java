@@ -152,6 +152,7 @@ public final class Node implements Vitals, AutoCloseable {
         var kernel = new KernelMonitor(new Commands(List.of()), settings.ownDevices());
         var names = new NameKeeper(settings.names(), settings.dataDir(), board);
         var daemons = IkeDaemons.of(settings, identity, why -> desk.healed("ipsec", why));
+        daemons.watch(kernel);
         var uplinks =
                 identity.grant().isEdge()
                         ? new UplinkKeeper(settings, kernel::changes, board)

@@ -53,6 +53,9 @@ public final class KernelMonitor implements AutoCloseable {
     static final Pattern FOREIGN_WAY =
             Pattern.compile("\\d+:\tfrom (?!.* proto %d\\b).*".formatted(IpBatch.PROTOCOL));
 
+    /** A route or a rule of the table that is the group. */
+    static final Pattern LOSS = Pattern.compile("Deleted .* (?:table|lookup) (\\d+)\\b.*");
+
     private static final List<String> IP =
             List.of("ip", "-o", "monitor", "link", "address", "route", "rule", "netconf");
 
@@ -60,6 +63,7 @@ public final class KernelMonitor implements AutoCloseable {
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private final List<Runnable> foreignListeners = new CopyOnWriteArrayList<>();
     private final Map<String, Runnable> quotas = new ConcurrentHashMap<>();
+    private final Map<String, Runnable> losses = new ConcurrentHashMap<>();
     private final Map<String, IntConsumer> touched = new ConcurrentHashMap<>();
     private final Set<Companion> running = ConcurrentHashMap.newKeySet();
     private final AtomicLong changes = new AtomicLong();
@@ -124,6 +128,14 @@ public final class KernelMonitor implements AutoCloseable {
         touched.put(table, listener);
     }
 
+    /**
+     * Runs the listener, at once and each time, when a routing table may have lost a route or its
+     * rule.
+     */
+    public void onLoss(int table, Runnable listener) {
+        losses.put(Integer.toString(table), listener);
+    }
+
     /** Grows whenever devices, addresses or routes of this host may have become others. */
     public long changes() {
         return changes.get();
@@ -177,6 +189,7 @@ public final class KernelMonitor implements AutoCloseable {
                 }
             }
             tell();
+            losses.values().forEach(Runnable::run);
             touched.values().forEach(listener -> listener.accept(0));
             LockSupport.parkNanos(BLIND.toNanos());
         }
@@ -189,6 +202,10 @@ public final class KernelMonitor implements AutoCloseable {
             tellSoon();
             for (var line = started.readLine(); line != null; line = started.readLine()) {
                 changes.incrementAndGet();
+                var loss = LOSS.matcher(line);
+                if (loss.matches()) {
+                    losses.getOrDefault(loss.group(1), () -> {}).run();
+                }
                 boolean foreign = FOREIGN_WAY.matcher(line).matches();
                 hear(foreign, foreign || ours.test(line));
             }

@@ -50,9 +50,10 @@ public final class Charon {
     private final CharonSettings settings;
     private final Esp wanted;
     private final XfrmDevice xfrm;
+    private final DaemonRouting routing;
     private final Batching batching = new Batching(new Commands(List.of()));
     private final @Nullable Charon before;
-    private final Consumer<String> replaced;
+    private final Consumer<String> healed;
     private @Nullable IOException refusal;
     private long refusedAt;
     private volatile long silentSince;
@@ -70,13 +71,10 @@ public final class Charon {
     /**
      * @param before of two daemons the one that starts first: the tunnel devices are numbered as
      *     they come
-     * @param replaced told why a daemon is, each time; on any thread
+     * @param healed told why a daemon is replaced, or what was put back; on any thread
      */
     public Charon(
-            CharonSettings settings,
-            Esp wanted,
-            @Nullable Charon before,
-            Consumer<String> replaced) {
+            CharonSettings settings, Esp wanted, @Nullable Charon before, Consumer<String> healed) {
         this.settings = settings;
         this.wanted = wanted;
         this.xfrm =
@@ -84,8 +82,9 @@ public final class Charon {
                         new Commands(settings.launcher()),
                         settings.device(),
                         settings.interfaceId());
+        this.routing = new DaemonRouting(settings, healed);
         this.before = before;
-        this.replaced = replaced;
+        this.healed = healed;
     }
 
     CharonSettings settings() {
@@ -102,6 +101,10 @@ public final class Charon {
         } catch (IOException neverStarted) {
             return wanted;
         }
+    }
+
+    public DaemonRouting routing() {
+        return routing;
     }
 
     public Path socket() {
@@ -153,6 +156,7 @@ public final class Charon {
                 started.destroyForcibly();
                 throw incomplete;
             }
+            routing.fresh();
             refusal = null;
             served = true;
             return true;
@@ -183,7 +187,7 @@ public final class Charon {
 
     private void replaced(String why) {
         served = false;
-        replaced.accept(why + "; another one takes its place");
+        healed.accept(why + "; another one takes its place");
     }
 
     /** Whether the daemon that runs has its device still; cheap, for it is asked every second. */

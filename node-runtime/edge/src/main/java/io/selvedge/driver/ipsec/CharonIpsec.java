@@ -193,6 +193,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
             for (var event : listed()) {
                 associations.addAll(AssociationReader.read(event));
             }
+            charon.routing().keep(associations, charon::esp);
             charon.carried(
                     associations.stream()
                             .flatMap(each -> each.children().stream())

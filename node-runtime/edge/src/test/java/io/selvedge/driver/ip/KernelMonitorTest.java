@@ -4,6 +4,7 @@ package io.selvedge.driver.ip;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
@@ -49,6 +50,18 @@ class KernelMonitorTest {
             })
     void whatIsOthersOrWeAdd(String line) {
         assertThat(matters).rejects(line);
+    }
+
+    @Test
+    void aLossNamesItsTable() {
+        for (var line :
+                List.of(
+                        "Deleted 220:\tfrom all lookup 220",
+                        "Deleted fd00:244::/48 dev ipsec0 table 220 proto static metric 1024 pref medium")) {
+            assertThat(KernelMonitor.LOSS.matcher(line).replaceFirst("$1")).isEqualTo("220");
+        }
+        assertThat("10.244.0.0/16 dev ipsec0 table 220 proto static")
+                .doesNotMatch(KernelMonitor.LOSS);
     }
 
     @Test

@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.ipsec;
+
+import io.selvedge.driver.Commands;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
+import io.selvedge.paths.Association;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The rule of an IKE daemon and the routes in its table, whose loss it does not notice. The routes
+ * of paths stand before them; they carry when those are gone and no node runs. By ip(8); for any
+ * thread.
+ */
+public final class DaemonRouting {
+    private static final Logger LOG = LoggerFactory.getLogger(DaemonRouting.class);
+
+    private static final Pattern DESTINATION = Pattern.compile("([\\p{XDigit}.:]+)(/\\d+)? ");
+
+    private final CharonSettings settings;
+    private final Commands host;
+    private final Consumer<String> healed;
+
+    /** At first, for nobody listened while no node ran. */
+    private final AtomicBoolean doubted = new AtomicBoolean(true);
+
+    DaemonRouting(CharonSettings settings, Consumer<String> healed) {
+        this.settings = settings;
+        this.host = new Commands(settings.launcher());
+        this.healed = healed;
+    }
+
+    public int table() {
+        return settings.table();
+    }
+
+    /** Something may have gone: it is looked at when the daemon next lists its associations. */
+    public void doubt() {
+        doubted.set(true);
+    }
+
+    /** A daemon that has just started has laid its rule, and has no route yet. */
+    void fresh() {
+        doubted.set(false);
+    }
+
+    /** If in doubt, puts back what is missing, and does nothing else; blocks. */
+    void keep(List<Association> listed, Supplier<Esp> esp) {
+        if (!doubted.getAndSet(false)) {
+            return;
+        }
+        var routed = new HashSet<Cidr>();
+        if (esp.get() == Esp.USERSPACE) { // to an XFRM interface it lays none
+            listed.forEach(each -> each.children().forEach(child -> routed.addAll(child.remote())));
+        }
+        try {
+            var lost = restore(routed);
+            if (!lost.isEmpty()) {
+                var said =
+                        "the IKE daemon had lost %s; put back".formatted(String.join(", ", lost));
+                LOG.info(said);
+                healed.accept(said);
+            }
+        } catch (IOException cannot) {
+            LOG.warn("the IKE daemon's routes are not put back: {}", cannot.getMessage());
+        }
+    }
+
+    /** Returns what was missing, in words. */
+    private List<String> restore(Set<Cidr> routed) throws IOException {
+        var table = Integer.toString(settings.table());
+        var priority = Integer.toString(settings.tablePriority());
+        var lost = new ArrayList<String>();
+        var missing = new HashSet<>(routed);
+        for (var family : List.of("-4", "-6")) {
+            var rule = ip(family, "rule", "show", "priority", priority, "table", table);
+            if (rule.exit() != 0) {
+                continue; // a kernel without IPv6
+            }
+            if (rule.stdout().isBlank()) {
+                host.run("", "ip", family, "rule", "add", "priority", priority, "table", table);
+                lost.add("its IPv%s rule %s".formatted(family.substring(1), priority));
+            }
+            if (missing.stream().anyMatch(to -> to.isV6() == family.equals("-6"))) {
+                missing.removeAll(routes(family, table));
+            }
+        }
+        if (!missing.isEmpty()) {
+            remind();
+            lost.add("%d of its routes in table %s".formatted(missing.size(), table));
+        }
+        return lost;
+    }
+
+    /**
+     * The daemon lays all routes of a device again when that gets an address. So they stay its own,
+     * and none outlives its child.
+     */
+    private void remind() throws IOException {
+        var comesAndGoes =
+                """
+                address replace 127.83.0.1/32 dev %1$s
+                address delete 127.83.0.1/32 dev %1$s
+                """
+                        .formatted(settings.device());
+        host.run(comesAndGoes, "ip", "-batch", "-");
+    }
+
+    /** Without any route there may be no such table, which is an error to ip(8). */
+    private Set<Cidr> routes(String family, String table) throws IOException {
+        var listed = ip(family, "route", "show", "table", table, "dev", settings.device());
+        return listed.stdout()
+                .lines()
+                .map(DESTINATION::matcher)
+                .filter(Matcher::lookingAt)
+                .map(to ->
+                        to.group(2) == null
+                                ? IpAddress.parse(to.group(1)).asCidr()
+                                : Cidr.parse(to.group(1) + to.group(2)))
+                .collect(Collectors.toSet());
+    }
+
+    private Commands.Output ip(String... arguments) throws IOException {
+        var command = new ArrayList<>(List.of("ip"));
+        command.addAll(List.of(arguments));
+        return host.attempt(Map.of(), "", command);
+    }
+}
