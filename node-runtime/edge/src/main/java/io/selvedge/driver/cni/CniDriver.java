@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Keeps one file, {@code 10-selvedge.conflist}, in the folder where the runtime looks for it. */
 public final class CniDriver implements Driver<Conflist> {
-    private static final String FILE = "10-selvedge.conflist";
+    /** Its name, in the runtime's folder of configurations. */
+    public static final String FILE = "10-selvedge.conflist";
 
     /** The key of a file of our name that does not say what we would write. */
     private static final String ALTERED = "conflist altered";
@@ -118,10 +119,11 @@ public final class CniDriver implements Driver<Conflist> {
         }
     }
 
-    /** Where the family has ranges at all: a machine may have lost it, and the other goes on. */
+    /** Of IPv6 only where it has ranges at all: a machine may have lost it, and IPv4 goes on. */
     private static boolean isOutside(IpAddress pod, SortedSet<Cidr> ranges) {
         var family = ranges.stream().filter(cidr -> cidr.isV6() == pod.isV6()).toList();
-        return !family.isEmpty() && family.stream().noneMatch(cidr -> cidr.contains(pod));
+        return !(pod.isV6() && family.isEmpty())
+                && family.stream().noneMatch(cidr -> cidr.contains(pod));
     }
 
     @Override

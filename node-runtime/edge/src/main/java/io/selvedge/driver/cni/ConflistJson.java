@@ -12,24 +12,43 @@ import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.SequencedMap;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /** A configuration list as CNI 0.4.0 spells it, and back. */
 final class ConflistJson {
     private ConflistJson() {}
 
     static String render(Conflist conflist, StickyIpam addresses) throws IOException {
-        var ranges = conflist.podCidrs().stream().map(cidr -> List.of(range(cidr))).toList();
+        // A pod gets one address of each set, from the first range that has room.
+        var families =
+                conflist.podCidrs().stream()
+                        .collect(
+                                Collectors.groupingBy(
+                                        Cidr::isV6,
+                                        TreeMap::new,
+                                        Collectors.mapping(
+                                                ConflistJson::range, Collectors.toList())));
+        // The plugin refuses a bridge with two gateways of IPv4, which the node gives it anyway.
+        boolean gateway = families.size() == conflist.podCidrs().size();
         var ipam = new LinkedHashMap<String, Object>();
         ipam.put("type", addresses.type());
         ipam.put("dataDir", addresses.ipamDir().toString());
-        ipam.put("ranges", ranges);
+        ipam.put("ranges", List.copyOf(families.values()));
+        if (!gateway) {
+            ipam.put(
+                    "routes",
+                    families.keySet().stream()
+                            .map(v6 -> Map.of("dst", v6 ? "::/0" : "0.0.0.0/0"))
+                            .toList());
+        }
 
         var bridge = new LinkedHashMap<String, Object>();
         bridge.put("type", "bridge");
         bridge.put("bridge", conflist.bridge());
-        bridge.put("isGateway", true);
-        bridge.put("isDefaultGateway", true);
+        bridge.put("isGateway", gateway);
+        bridge.put("isDefaultGateway", gateway);
         bridge.put("ipMasq", false);
         bridge.put("hairpinMode", true);
         bridge.put("mtu", conflist.mtu());
@@ -57,9 +76,11 @@ final class ConflistJson {
                     && ipam.get("ranges") instanceof List<?> ranges
                     && bridge.get("mtu") instanceof Integer mtu) {
                 var cidrs = new TreeSet<Cidr>();
-                for (Object range : ranges) {
-                    if (range instanceof List<?> set && set.getFirst() instanceof Map<?, ?> part) {
-                        cidrs.add(Cidr.parse(String.valueOf(part.get("subnet"))));
+                for (Object set : ranges) {
+                    for (Object range : set instanceof List<?> all ? all : List.of()) {
+                        if (range instanceof Map<?, ?> part) {
+                            cidrs.add(Cidr.parse(String.valueOf(part.get("subnet"))));
+                        }
                     }
                 }
                 var name = String.valueOf(list.get("name"));

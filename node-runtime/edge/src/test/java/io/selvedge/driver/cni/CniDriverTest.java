@@ -90,6 +90,21 @@ class CniDriverTest extends CniContract {
     }
 
     @Test
+    void podsAreNamedWhoseNodeHasNoIpv4AnyMore() throws IOException {
+        var conflist = conflist(1400, "fd44:0:0:1::/64");
+        var driver = new CniDriver(folder.resolve("net.d"), folder, null);
+        driver.apply(
+                new Diff<>(
+                        new TreeSet<>(),
+                        List.of(new Planned<>(conflist, new Reason("test", List.of())))));
+        Files.writeString(
+                Files.createDirectories(folder.resolve(conflist.name())).resolve("10.244.1.2"),
+                "abc\r\neth0");
+
+        assertThat(driver.hindrance()).contains("10.244.1.2");
+    }
+
+    @Test
     void aSmallChangeBySomebodyIsUndone() throws IOException {
         reconcile(first());
         Files.writeString(file(), Files.readString(file()).replace("false", "true"));
