@@ -80,13 +80,17 @@ public final class RunNodeCommand implements Callable<Integer> {
             prepared.join(); // Two threads that come to the log first would each complain of the
             // other.
             var node = Node.start(settings);
-            Runtime.getRuntime().addShutdownHook(new Thread(() -> end(node), "end"));
+            var ending = new Thread(() -> end(node), "end");
+            Runtime.getRuntime().addShutdownHook(ending);
             Watchdog.guardThreads();
             var watchdog = new Watchdog(node);
             var heap = new IdleHeap();
             while (!node.awaitEnd(Watchdog.LOOK)) {
                 watchdog.look();
                 heap.look();
+            }
+            if (ending.getState() == Thread.State.NEW) {
+                Watchdog.halt("the guardian of all parts has failed", null);
             }
             return ExitCode.DONE.code();
         } catch (InterruptedException ended) {

@@ -85,7 +85,7 @@ final class Watchdog {
         }
     }
 
-    private static void halt(String why, @Nullable Throwable cause) {
+    static void halt(String why, @Nullable Throwable cause) {
         try {
             LOG.atError()
                     .setCause(cause)

@@ -143,6 +143,8 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
                 });
         return Behaviors.supervise(heard)
                 .onFailure(
+                        Throwable.class, // Else an AssertionError, as the JDK throws some, stops it
+                        // for good.
                         SupervisorStrategy.restartWithBackoff(
                                 Duration.ofMillis(500), Duration.ofSeconds(10), 0.2));
     }

@@ -188,7 +188,7 @@ class NodeGuardianTest {
         public Behavior<PathsActor.Command> paths(Consumer<NodeInput> core) {
             return Behaviors.receiveMessage(message -> {
                 if (pathsFail.getAndSet(false)) {
-                    throw new IllegalStateException("planted");
+                    throw new AssertionError("planted, and no Exception");
                 }
                 paths.ref().tell(message);
                 return Behaviors.same();

@@ -14,6 +14,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.DatagramChannel;
 import java.nio.channels.MembershipKey;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -72,9 +73,16 @@ public final class LanSocket implements AutoCloseable {
         return socket;
     }
 
-    /** Not after {@link #close}, nor once a thread was interrupted as it announced. */
-    public boolean isOpen() {
-        return channel.isOpen();
+    /**
+     * Not after {@link #close}, nor once a thread was interrupted as it announced; nor when a
+     * device that it listens on went or changed. The group cannot be left there, for the JDK names
+     * the device by an address, which may be another's by now: only closing does that.
+     */
+    public synchronized boolean isCurrent() throws IOException {
+        var present = present();
+        return channel.isOpen()
+                && joined.values().stream()
+                        .allMatch(each -> present.contains(each.networkInterface()));
     }
 
     /** From now on seals and opens with this; before the first, nothing is sent or heard. */
@@ -82,27 +90,17 @@ public final class LanSocket implements AutoCloseable {
         seal = now;
     }
 
-    /** Listens on the devices that came up, and no more on those that went. */
+    /** Listens on the devices that came up. */
     public synchronized void look() throws IOException {
-        var present = new HashMap<String, NetworkInterface>();
-        NetworkInterface.networkInterfaces()
-                .filter(besides(ownDevices))
-                .forEach(device -> present.put(device.getName(), device));
-        joined.entrySet()
-                .removeIf(each -> {
-                    var device = present.get(each.getKey());
-                    boolean gone =
-                            device == null || !device.equals(each.getValue().networkInterface());
-                    if (gone) {
-                        each.getValue().drop();
-                    }
-                    return gone;
-                });
-        for (var device : present.values()) {
+        for (var device : present()) {
             if (!joined.containsKey(device.getName())) {
                 join(device);
             }
         }
+    }
+
+    private List<NetworkInterface> present() throws IOException {
+        return NetworkInterface.networkInterfaces().filter(besides(ownDevices)).toList();
     }
 
     /** A device that cannot be joined now keeps nobody from the others. */

@@ -48,8 +48,8 @@ final class Lan implements AutoCloseable {
         var now = LanAudience.of(identity.subject(), view);
         if (!now.equals(audience)) {
             audience = now;
+            seal = seal == null ? null : seal.readBy(audience);
             if (socket != null && seal != null) {
-                seal = seal.readBy(audience);
                 socket.seal(seal);
             }
             look();
@@ -63,10 +63,15 @@ final class Lan implements AutoCloseable {
             return;
         }
         try {
-            if (socket == null || !socket.isOpen()) {
-                var own = LanSeal.of(identity.ikeKey(), new SecureRandom());
+            if (socket != null && !socket.isCurrent()) {
+                socket.close();
+                socket = null;
+            }
+            if (socket == null) {
                 socket = LanSocket.open(wanted.port(), settings.ownDevices(), overheard);
-                seal = own.readBy(audience);
+                if (seal == null) {
+                    seal = LanSeal.of(identity.ikeKey(), new SecureRandom()).readBy(audience);
+                }
                 socket.seal(seal);
             }
             socket.look();
