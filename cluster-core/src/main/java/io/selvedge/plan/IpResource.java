@@ -231,8 +231,8 @@ public sealed interface IpResource extends Resource {
 
     /**
      * A device between which and others packets are forwarded, whichever way their answers come.
-     * One that is not there yet forwards all it can: the kernel gives it the settings of the
-     * default.
+     * One of ours is up as well, with its MTU, routes and ports. One that is not there yet forwards
+     * all it can: the kernel gives it the settings of the default.
      */
     record Forwarder(String device) implements IpResource {
         @Override

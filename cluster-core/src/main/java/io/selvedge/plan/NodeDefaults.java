@@ -47,6 +47,9 @@ public record NodeDefaults(
 
     public static final String DIRECT_DEVICE = "ipsec1";
 
+    /** Of both, in bytes: that which userspace ESP gives its device, so that all ends agree. */
+    public static final int TUNNEL_MTU = 1400;
+
     /**
      * The own device beside Calico, which takes the newest device's address for its node's unless
      * the name is one of some that it passes over.

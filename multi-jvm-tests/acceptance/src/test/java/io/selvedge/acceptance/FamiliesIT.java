@@ -93,6 +93,34 @@ class FamiliesIT {
         pings.forEach(Pinger::close);
     }
 
+    /** None of these takes a device away, or an address that is planned alone. */
+    @Test
+    void aDeviceOfOursIsImpaired() {
+        assertThat(fabric.lab().awaitCarrying(SOON)).as("%s", fabric.lab().notCarrying()).isTrue();
+        var mishaps =
+                """
+                ip link set ipsec0 down; ip link set ipsec1 down
+                ip link set ipsec1 mtu 1200
+                ip link set cni0 mtu 1200
+                sysctl -qw net.ipv6.conf.{ipsec0,ipsec1,cni0,selvedge0}.disable_ipv6=1
+                ip route flush dev cni0; ip -6 route del fd00:244:0:1::/64 dev cni0
+                ip address flush dev cni0; ip neighbour flush dev cni0
+                ip link set cni0 address 02:00:00:00:00:77
+                for cable in $(ip -br link | grep -o '^veth[0-9a-f]*'); do ip link set $cable down; done
+                """;
+        for (var mishap : mishaps.lines().toList()) {
+            fabric.run("edge1", "bash", "-ec", mishap);
+            long done = System.nanoTime();
+            try (var cloud = fabric.ping("edge1", "cloud1");
+                    var edge = six("edge4", "edge1")) {
+                LabUnderTest.untilAnswered(List.of(cloud, edge), HostileHost.HEALED);
+            }
+            fabric.figure(
+                    "%s: healed after %.1f s".formatted(mishap, (System.nanoTime() - done) / 1e9));
+        }
+        assertThat(fabric.lab().awaitCarrying(SOON)).as("%s", fabric.lab().notCarrying()).isTrue();
+    }
+
     @Test
     void aFirewallThatDropsOneFamilyIsNamed() {
         assertThat(fabric.lab().awaitCarrying(SOON)).as("%s", fabric.lab().notCarrying()).isTrue();

@@ -17,9 +17,11 @@ import java.util.Map;
  * A difference as lines for {@code ip -batch}, in an order in which each finds what it needs. The
  * lines of rules are kept by family, because ip(8) takes that from its options alone.
  *
+ * @param devices those that are to be made, before all else
  * @param sysctls settings to write, {@code name=value}
  */
 record IpBatch(
+        List<String> devices,
         List<String> first,
         List<String> rules4,
         List<String> rules6,
@@ -40,6 +42,7 @@ record IpBatch(
     static IpBatch of(Diff<IpResource> diff, Map<String, List<String>> bridges) {
         var batch =
                 new IpBatch(
+                        new ArrayList<>(),
                         new ArrayList<>(),
                         new ArrayList<>(),
                         new ArrayList<>(),
@@ -103,7 +106,7 @@ record IpBatch(
             case IpResource.Unreachable(var to) -> first.add("route add " + unreachable(to));
             case IpResource.Device(var name) -> {
                 if (!bridges.containsKey(name)) {
-                    first.add("link add dev " + name + " type bridge");
+                    devices.add("link add dev " + name + " type bridge");
                 }
                 first.add("link set dev " + name + " alias " + ALIAS + " up");
             }
@@ -115,7 +118,7 @@ record IpBatch(
             }
             case IpResource.PodBridge(var name, var podCidrs) -> {
                 if (!bridges.containsKey(name)) {
-                    first.add(
+                    devices.add(
                             "link add dev %s address %s type bridge"
                                     .formatted(name, mac(podCidrs.first().gateway())));
                 }

@@ -38,10 +38,11 @@ public final class IpDriver implements Driver<IpResource> {
             address show
             route show table all proto %d
             rule show
+            route show table all proto kernel type unicast
             """
                     .formatted(IpBatch.PROTOCOL);
 
-    private static final String FORWARDING_V6 = "net.ipv6.conf.all.forwarding=";
+    private static final String FORWARDING_V6 = "net.ipv6.conf.all.forwarding";
 
     /** Lines of a batch that an error repeats. */
     private static final int TOLD_MAX = 20;
@@ -78,7 +79,7 @@ public final class IpDriver implements Driver<IpResource> {
     @Override
     public SortedSet<String> observe() throws IOException {
         var found = new ArrayList<IpResource>();
-        var seen = commands.run(LOOK, "ip", "-j", "-d", "-batch", "-").lines().toList();
+        var seen = look();
         var links = IpListing.objects(seen.getFirst());
         IpListing.devices(links).forEach(found::add);
         bridges = IpListing.podBridges(links).toList();
@@ -96,7 +97,16 @@ public final class IpDriver implements Driver<IpResource> {
         if (IpListing.isV6Known()) {
             IpListing.rules(list("-6", "-d", "rule", "show"), true).forEach(found::add);
         }
-        found.addAll(settings());
+        var values = settings();
+        var impairments = impairments(links, seen, values);
+        Forwarding.among(forwarders, values)
+                .filter(each -> impairments.spare(each.device()))
+                .forEach(found::add);
+        values.forEach((name, value) -> {
+            if (sysctls.contains(name)) {
+                found.add(new IpResource.Sysctl(name, value));
+            }
+        });
         return found.stream().map(IpResource::key).collect(Collectors.toCollection(TreeSet::new));
     }
 
@@ -116,6 +126,12 @@ public final class IpDriver implements Driver<IpResource> {
             }
         }
         var batch = IpBatch.of(withoutReplaced(diff), IpListing.bridges(links));
+        batch(batch.devices());
+        batch(
+                forwarders.stream()
+                        .flatMap(each -> Impairments.ofLinks(links, each).stream())
+                        .toList());
+        write(Impairments.v6Enabled(diff));
         batch(batch.first());
         probe(diff);
         for (var planned : diff.add()) {
@@ -131,12 +147,42 @@ public final class IpDriver implements Driver<IpResource> {
                 sysctls.add(name);
             }
         }
-        if (batch.sysctls().stream().anyMatch(each -> each.startsWith(FORWARDING_V6))) {
+        if (batch.sysctls().stream().anyMatch(each -> each.startsWith(FORWARDING_V6 + "="))) {
             keepRouterAdvertisements();
         }
-        if (!batch.sysctls().isEmpty()) {
+        write(batch.sysctls());
+        if (diff.add().stream()
+                .map(Planned::resource)
+                .anyMatch(each ->
+                        each instanceof IpResource.Forwarder
+                                || each instanceof IpResource.PodBridge)) {
+            mend();
+        }
+    }
+
+    /** Last, for it is of devices as the rest has left them. */
+    private void mend() throws IOException {
+        var seen = look();
+        var impairments = impairments(IpListing.objects(seen.getFirst()), seen, settings());
+        batch(forwarders.stream().flatMap(each -> impairments.ofBridge(each).stream()).toList());
+        write(forwarders.stream().flatMap(each -> impairments.sysctls(each).stream()).toList());
+    }
+
+    private List<String> look() throws IOException {
+        return commands.run(LOOK, "ip", "-j", "-d", "-batch", "-").lines().toList();
+    }
+
+    private Impairments impairments(
+            List<Map<String, Object>> links, List<String> seen, Map<String, String> values)
+            throws IOException {
+        return new Impairments(
+                links, IpListing.objects(seen.get(3)), values, sysctls.contains(FORWARDING_V6));
+    }
+
+    private void write(List<String> settings) throws IOException {
+        if (!settings.isEmpty()) {
             var command = new ArrayList<>(List.of("sysctl", "-q", "-w"));
-            command.addAll(batch.sysctls());
+            command.addAll(settings);
             commands.run("", command.toArray(String[]::new));
         }
     }
@@ -264,19 +310,18 @@ public final class IpDriver implements Driver<IpResource> {
                         .filter(line -> line.endsWith(" = 1"))
                         .map(line -> line.replace(" = 1", "=2"))
                         .toList();
-        if (!hearing.isEmpty()) {
-            var write = new ArrayList<>(List.of("sysctl", "-q", "-w"));
-            write.addAll(hearing);
-            commands.run("", write.toArray(String[]::new));
-        }
+        write(hearing);
     }
 
-    private List<IpResource> settings() throws IOException {
+    private Map<String, String> settings() throws IOException {
         var command = new ArrayList<>(List.of("sysctl"));
         command.addAll(sysctls);
-        forwarders.forEach(device -> command.addAll(Forwarding.settings(device).keySet()));
+        for (var device : forwarders) {
+            command.addAll(Forwarding.settings(device).keySet());
+            command.addAll(Impairments.settings(device));
+        }
         if (command.size() == 1) {
-            return List.of();
+            return Map.of();
         }
         var values = new TreeMap<String, String>();
         // Exit code and complaints are about names that do not exist (yet): they have no value.
@@ -286,14 +331,7 @@ public final class IpDriver implements Driver<IpResource> {
                 .filter(line -> line.contains(" = "))
                 .map(line -> line.split(" = ", 2))
                 .forEach(part -> values.put(part[0], part[1].strip()));
-        var found = new ArrayList<IpResource>();
-        Forwarding.among(forwarders, values).forEach(found::add);
-        values.forEach((name, value) -> {
-            if (sysctls.contains(name)) {
-                found.add(new IpResource.Sysctl(name, value));
-            }
-        });
-        return found;
+        return values;
     }
 
     private static String[] ip(String option, String... arguments) {

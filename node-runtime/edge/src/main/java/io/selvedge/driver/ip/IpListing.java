@@ -52,17 +52,14 @@ final class IpListing {
                     var addresses =
                             addresses(link, Set.of("global", "host"))
                                     .flatMap(entry -> address(entry, name));
-                    return Stream.concat(
-                            list(link, "flags").contains("UP") ? device : Stream.of(), addresses);
+                    return Stream.concat(isUp(link) ? device : Stream.of(), addresses);
                 });
     }
 
     /** The bridge of pods, if all its addresses are gateways of prefixes. */
     static Stream<IpResource.PodBridge> podBridges(List<Map<String, Object>> links) {
         return links.stream()
-                .filter(link ->
-                        text(link, "ifalias").equals(IpDriver.PODS_ALIAS)
-                                && list(link, "flags").contains("UP"))
+                .filter(link -> text(link, "ifalias").equals(IpDriver.PODS_ALIAS) && isUp(link))
                 .flatMap(link -> {
                     var cidrs = new TreeSet<Cidr>();
                     for (var entry : globalAddresses(link).toList()) {
@@ -158,9 +155,7 @@ final class IpListing {
     /** All bridges, with their global addresses as {@code 10.42.1.1/24}. */
     static Map<String, List<String>> bridges(List<Map<String, Object>> links) {
         return links.stream()
-                .filter(link ->
-                        link.get("linkinfo") instanceof Map<?, ?> kind
-                                && "bridge".equals(kind.get("info_kind")))
+                .filter(link -> kind(link).equals("bridge"))
                 .collect(
                         Collectors.toMap(
                                 link -> text(link, "ifname"),
@@ -346,6 +341,21 @@ final class IpListing {
                 .mapToInt(metric -> (int) number(metric, "mtu"))
                 .findFirst()
                 .orElse(0);
+    }
+
+    static boolean isUp(Map<String, Object> link) {
+        return list(link, "flags").contains("UP");
+    }
+
+    static boolean hasLinkLocal(Map<String, Object> link) {
+        return addresses(link, Set.of("link"))
+                .anyMatch(entry -> text(entry, "family").equals("inet6"));
+    }
+
+    static String kind(Map<String, Object> link) {
+        return link.get("linkinfo") instanceof Map<?, ?> info
+                ? text(object(info), "info_kind")
+                : "";
     }
 
     private static boolean isOurs(Map<String, Object> link) {

@@ -95,7 +95,10 @@ public final class KernelMonitor implements AutoCloseable {
                 """
                 (?x) Deleted\\ (?: \\d+:\\ (?:%1$s)[\\ :@].* | \\d+:\\tfrom\\ .* | .*\\ proto\\ %2$d\\ .* )
                 | Deleted\\ \\d+:\\ veth.*\\ master\\ (?:%1$s)\\ .*
+                | Deleted\\ \\S+\\ dev\\ (?:%1$s)\\ proto\\ kernel\\ .*
                 | \\d+:\\ (?:%1$s)[:@][^<]*<(?![^>]*\\bUP\\b).*
+                | \\d+:\\ veth[^<]*<(?![^>]*\\bUP\\b).*\\ master\\ (?:%1$s)\\ .*
+                | \\d+:\\ (?:%1$s)[:@][^<]*<[^>]*>\\ mtu\\ (?:1[0-3]\\d\\d|\\d{1,3})\\ .*
                 | (?!.*\\ proto\\ %2$d\\ ).*\\ table\\ %3$d\\ .*
                 | inet6?\\ (?:%1$s|all)\\ .*(?: forwarding\\ off | rp_filter\\ (?:strict|loose) ).*
                 """

@@ -3,6 +3,7 @@
 package io.selvedge.driver.ipsec;
 
 import io.selvedge.driver.Commands;
+import io.selvedge.plan.NodeDefaults;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,9 +21,6 @@ import java.util.regex.Pattern;
  * @param id its {@code if_id}, by which what is ours is told from others' IPsec
  */
 record XfrmDevice(Commands host, String name, int id) {
-    /** That of a TUN device of libipsec, so that both ends of a tunnel agree. */
-    private static final int MTU = 1400;
-
     private static final Path IPV6 = Path.of("/proc/sys/net/ipv6");
     private static final String WITNESS = "src 192.0.2.1 dst 192.0.2.2";
     private static final String WITNESS_POLICY = WITNESS + " dir out";
@@ -46,7 +44,15 @@ record XfrmDevice(Commands host, String name, int id) {
 
         var add =
                 List.of(
-                        "ip", "link", "add", name, "mtu", "" + MTU, "type", "xfrm", "if_id",
+                        "ip",
+                        "link",
+                        "add",
+                        name,
+                        "mtu",
+                        "" + NodeDefaults.TUNNEL_MTU,
+                        "type",
+                        "xfrm",
+                        "if_id",
                         "" + id);
         var added = host.attempt(Map.of(), "", add);
         if (added.exit() != 0 && !added.stderr().contains("exists")) {

@@ -23,6 +23,9 @@ class KernelMonitorTest {
                 "Deleted 2: cni0    inet 10.1.1.1/24 scope global cni0",
                 "Deleted 7: ipsec0: <POINTOPOINT,UP> mtu 1400 qdisc noop state DOWN",
                 "Deleted 4: veth1@if2: <BROADCAST,UP> mtu 1500 master cni0 state UP ",
+                "4: veth1@if2: <BROADCAST,MULTICAST> mtu 1400 master cni0 state DOWN ",
+                "7: ipsec0: <POINTOPOINT,UP,LOWER_UP> mtu 1200 qdisc pfifo_fast state UNKNOWN",
+                "Deleted 10.1.1.0/24 dev cni0 proto kernel scope link src 10.1.1.1 ",
                 "inet cni0 forwarding off ",
                 "inet all forwarding off ",
                 "inet cni0 rp_filter strict ",
@@ -39,6 +42,7 @@ class KernelMonitorTest {
     @ValueSource(
             strings = {
                 "4: veth1@veth2: <BROADCAST,UP> mtu 1500 master cni0 state LOWERLAYERDOWN",
+                "7: ipsec0: <POINTOPOINT,UP,LOWER_UP> mtu 1400 qdisc pfifo_fast state UNKNOWN",
                 "inet veth1 forwarding off ",
                 "inet cni0 forwarding on ",
                 "2: cni0: <BROADCAST,MULTICAST,UP,LOWER_UP> mtu 1500 event FEATURE CHANGE",
