@@ -65,6 +65,24 @@ class ForeignFirewallsIT extends HostileHost {
         assertThat(Await.until(SOON, () -> fabric.status("edge1").isWell())).isTrue();
     }
 
+    /** The tunnel takes full packets, and small probes pass. */
+    @Test
+    void aFirewallDropsLargePacketsOfPods() {
+        var drop = "iptables -%s FORWARD -m length --length 1001: -j DROP";
+        try (var _ = foreign("edge1", drop.formatted("A"), drop.formatted("D"))) {
+            assertThat(
+                            Await.until(
+                                    SOON.multipliedBy(4),
+                                    () -> fault("edge1", "cloud1").contains("above 1000 bytes")))
+                    .as(() -> tunnel("edge1", "cloud1").toString())
+                    .isTrue();
+            assertThat(tunnel("edge1", "cloud1").health()).isEqualTo("degraded");
+        }
+        assertThat(fabric.lab().awaitCarrying(SOON.multipliedBy(4)))
+                .as("%s", fabric.lab().notCarrying())
+                .isTrue();
+    }
+
     /** All of its own tunnels carry. */
     @Test
     void theConnectorsFirewallDropsWhatItRelays() {

@@ -121,6 +121,10 @@ public final class LabStatus {
                     if (!tunnel.fault().isEmpty()) {
                         lines.append(
                                 "%s to %s: %s\n".formatted(name, tunnel.peer(), tunnel.fault()));
+                    } else if (tunnel.health().equals("dead")) {
+                        lines.append(
+                                "%s to %s: no probe is answered; the reason is being looked for\n"
+                                        .formatted(name, tunnel.peer()));
                     }
                 }
             }

@@ -113,6 +113,7 @@ record Checked(
         var fault = known.fault();
         return fault == null
                 ? lower(known.health())
+                        + (known.health() == Health.DEAD ? "; the reason is being looked for" : "")
                 : "%s at %s: %s"
                         .formatted(lower(known.health()), lower(fault.step()), fault.words());
     }

@@ -281,6 +281,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     /** What passed may pass no more, and what did not may. */
     private Behavior<Command> onBarred() {
         reasons.doubt();
+        sizes.doubt();
         connections.doubt(now());
         return this;
     }
@@ -312,7 +313,8 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
                                     && path.state() == PeerPath.State.UP
                             ? Verdicts.ofFlooder(peer)
                             : verdicts.of(current, peer, path);
-            if (path != null && health.health() == Health.CARRIES) {
+            if (path != null
+                    && (health.health() == Health.CARRIES || sizes.ofPods(peer.name()) != null)) {
                 trySize(current, peer, path);
             }
             healths.put(peer.name(), health);
@@ -387,23 +389,24 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         }
     }
 
-    /**
-     * Looks for packets that are too large, in each tunnel that packets take, by the node's own
-     * address.
-     */
+    /** Looks for packets that are too large, in each tunnel that packets take. */
     private void trySize(Plan current, PeerPlan peer, PeerPath path) {
-        var source = Objects.requireNonNull(current.ownAddress(), "peers without an own address");
         if (sizes.isDue(path, now())) {
             searches.want(
                     false,
                     sizes.triedAt(path),
                     () -> {
                         sizes.trying(path, now());
-                        return () -> SizeSearch.largest(parts.host(), source, peer.address());
+                        var ofPods =
+                                ways.of(current, peer).stream().filter(ways::isOfPods).toList();
+                        return () -> SizeSearch.of(ways.ofNodes(current, peer), ofPods);
                     },
-                    mtu -> {
-                        if (sizes.found(path, mtu, now())) {
-                            parts.core().accept(new NodeInput.PathLimited(peer.address(), mtu));
+                    found -> {
+                        if (sizes.found(path, found, now())) {
+                            parts.core()
+                                    .accept(
+                                            new NodeInput.PathLimited(
+                                                    peer.address(), found.tunnel()));
                         }
                     });
         }

@@ -2,24 +2,23 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.health;
 
-import io.selvedge.driver.Commands;
-import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IpResource;
+import io.selvedge.plan.NodeDefaults;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
 /**
- * Finds the largest packet that passes a tunnel, by echoes that nobody may cut into fragments. They
- * take the tunnel that probes of paths do, whatever limit its routes have. Blocks for two seconds
- * at each size that does not pass.
+ * Finds the largest packet that passes, by echoes. Blocks for two seconds at each size that does
+ * not.
  */
 final class SizeSearch {
     /** Nothing passes, so that size does not matter. */
     static final int NONE = -1;
 
     /** Of tunnel devices: larger packets are never sent into one. */
-    private static final int FULL = 1_400;
+    private static final int FULL = NodeDefaults.TUNNEL_MTU;
 
     private static final int[] SIZES = {576, 800, 1_000, 1_100, 1_200, 1_240, 1_280, 1_320, 1_360};
 
@@ -34,13 +33,38 @@ final class SizeSearch {
     private SizeSearch() {}
 
     /**
-     * The largest size that passes; 0 when full ones do.
+     * The largest sizes that pass; 0 where full ones do.
      *
-     * @param host runs programs on the node
-     * @param source the node's own fabric address
+     * @param tunnel between the two nodes themselves
+     * @param pods on the way of pods, tried where the tunnel takes full ones
      */
-    static int largest(Commands host, IpAddress source, IpAddress to) throws IOException {
-        if (passes(host, source, to, FULL)) {
+    record Found(int tunnel, int pods) {}
+
+    @FunctionalInterface
+    private interface Trial {
+        boolean passes(int size) throws IOException;
+    }
+
+    /**
+     * @param nodes between fabric addresses: in one piece, and by the tunnel that probes of paths
+     *     take, whatever limit its routes have
+     * @param ofPods in pieces where a device or route asks for that, which loses nothing
+     */
+    static Found of(Way nodes, List<Way> ofPods) throws IOException {
+        var whole = List.of("--retry=1", "--dontfrag", "--tos=" + IpResource.PROBE_TOS);
+        int tunnel = largest(size -> passes(nodes, size, whole));
+        for (var way : tunnel == 0 ? ofPods : List.<Way>of()) {
+            int pods = largest(size -> passes(way, size, List.of("--retry=1")));
+            // Nothing is clamped by it, so it is the surer for one more try.
+            if (pods > 0 && !passes(way, FULL, List.of("--retry=2"))) {
+                return new Found(0, pods);
+            }
+        }
+        return new Found(tunnel, 0);
+    }
+
+    private static int largest(Trial trial) throws IOException {
+        if (trial.passes(FULL)) {
             return 0;
         }
         int largest = NONE;
@@ -48,7 +72,7 @@ final class SizeSearch {
         int high = SIZES.length - 1;
         while (low <= high) {
             int middle = (low + high) / 2;
-            if (passes(host, source, to, SIZES[middle])) {
+            if (trial.passes(SIZES[middle])) {
                 largest = SIZES[middle];
                 low = middle + 1;
             } else {
@@ -56,24 +80,21 @@ final class SizeSearch {
             }
         }
         // The way may have come back meanwhile, for packets of all sizes.
-        return largest != NONE && passes(host, source, to, FULL) ? 0 : largest;
+        return largest != NONE && trial.passes(FULL) ? 0 : largest;
     }
 
-    private static boolean passes(Commands host, IpAddress source, IpAddress to, int size)
-            throws IOException {
-        int headers = to.isV6() ? HEADERS_V6 : HEADERS;
+    private static boolean passes(Way way, int size, List<String> how) throws IOException {
         var command =
-                List.of(
-                        "fping",
-                        "--quiet",
-                        "--retry=1",
-                        "--timeout=" + TIMEOUT_MILLIS,
-                        "--backoff=1",
-                        "--dontfrag",
-                        "--size=" + (size - headers),
-                        "--tos=" + IpResource.PROBE_TOS,
-                        "--src=" + source,
-                        to.toString());
-        return host.attempt(Map.of(), "", command).exit() == 0;
+                new ArrayList<>(
+                        List.of(
+                                "fping",
+                                "--quiet",
+                                "--timeout=" + TIMEOUT_MILLIS,
+                                "--backoff=1",
+                                "--size=" + (size - (way.target().isV6() ? HEADERS_V6 : HEADERS)),
+                                "--src=" + way.from().source()));
+        command.addAll(how);
+        command.add(way.target().toString());
+        return way.from().commands().attempt(Map.of(), "", command).exit() == 0;
     }
 }

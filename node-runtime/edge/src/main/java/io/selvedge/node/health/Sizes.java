@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.health;
 
+import io.selvedge.node.health.SizeSearch.Found;
 import io.selvedge.paths.PeerHealth.Fault;
 import io.selvedge.paths.PeerHealth.Step;
 import io.selvedge.paths.PeerPath;
@@ -21,16 +22,17 @@ final class Sizes {
     /** Until what brought nothing is tried again. */
     private static final long SOON_MILLIS = 20_000;
 
+    private static final Found FULL = new Found(0, 0);
+
     private final Map<String, Size> sizes = new HashMap<>();
 
     /**
      * One peer's.
      *
-     * @param mtu 0 when full packets pass
      * @param path since when the way there is taken, for another has its own
      * @param at when it was found
      */
-    private record Size(int mtu, long path, long at) {}
+    private record Size(Found found, long path, long at) {}
 
     void retain(Set<String> peers) {
         sizes.keySet().retainAll(peers);
@@ -54,32 +56,49 @@ final class Sizes {
     /** Notes that a try begins, which may bring nothing. */
     void trying(PeerPath path, long now) {
         long soon = now - AGAIN_MILLIS + SOON_MILLIS;
-        sizes.put(path.peer(), new Size(mtu(path.peer()), path.sinceMillis(), soon));
+        sizes.put(path.peer(), new Size(found(path.peer()), path.sinceMillis(), soon));
     }
 
-    /** Notes what passes; true when it is another size than before. */
-    boolean found(PeerPath path, int mtu, long now) {
-        if (mtu == SizeSearch.NONE) {
+    /** Has all tried again, for something changed that may stop large packets. */
+    void doubt() {
+        sizes.replaceAll((_, known) -> new Size(known.found(), known.path(), Searches.NEVER));
+    }
+
+    /** Notes what passes; true when the tunnel takes another size than before. */
+    boolean found(PeerPath path, Found found, long now) {
+        if (found.tunnel() == SizeSearch.NONE) {
             return false; // The path has fallen meanwhile.
         }
-        boolean another = mtu != mtu(path.peer());
-        sizes.put(path.peer(), new Size(mtu, path.sinceMillis(), now));
+        boolean another = found.tunnel() != found(path.peer()).tunnel();
+        long at = found.pods() == 0 ? now : now - AGAIN_MILLIS + SOON_MILLIS;
+        sizes.put(path.peer(), new Size(found, path.sinceMillis(), at));
         return another;
     }
 
-    private int mtu(String peer) {
+    private Found found(String peer) {
         var known = sizes.get(peer);
-        return known == null ? 0 : known.mtu();
+        return known == null ? FULL : known.found();
     }
 
-    /** Null where full packets pass. */
-    @Nullable Fault fault(String peer) {
-        int mtu = mtu(peer);
+    /** What no clamp mends: null unless pods lose packets that the tunnel takes. */
+    @Nullable Fault ofPods(String peer) {
+        int mtu = found(peer).pods();
         return mtu == 0
                 ? null
                 : new Fault(
                         Step.MTU,
-                        "packets above %d bytes are lost on the way; none is sent any more"
+                        "pods' packets above %d bytes are lost, which the tunnel would take: see the firewalls here and on the peer's machine"
+                                .formatted(mtu));
+    }
+
+    /** Null where the tunnel takes full packets. */
+    @Nullable Fault fault(String peer) {
+        int mtu = found(peer).tunnel();
+        return mtu == 0
+                ? null
+                : new Fault(
+                        Step.MTU,
+                        "packets above %d bytes are lost on the way; larger ones are refused here, and TCP is clamped"
                                 .formatted(mtu));
     }
 }

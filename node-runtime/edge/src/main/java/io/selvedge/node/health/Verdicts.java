@@ -68,6 +68,13 @@ record Verdicts(
                 return health(
                         peer, Health.DEGRADED, proof, why == null ? Diagnosis.alone(lost) : why);
             }
+            var large =
+                    path == null || path.way() == PeerPath.Way.RELAY
+                            ? null
+                            : sizes.ofPods(peer.name());
+            if (large != null) {
+                return health(peer, Health.DEGRADED, proof, large);
+            }
         }
         var fault =
                 switch (proof.health()) {

@@ -31,11 +31,13 @@ record Ways(Commands host, Commands pod) {
                     .findFirst()
                     .ifPresent(own -> ways.add(new Way(new Probe(own, pod), there)));
         }
-        if (ways.isEmpty()) {
-            var own = Objects.requireNonNull(plan.ownAddress(), "peers without an own address");
-            ways.add(new Way(new Probe(own, host), peer.address()));
-        }
-        return ways;
+        return ways.isEmpty() ? List.of(ofNodes(plan, peer)) : ways;
+    }
+
+    /** Between their fabric addresses. */
+    Way ofNodes(Plan plan, PeerPlan peer) {
+        var own = Objects.requireNonNull(plan.ownAddress(), "peers without an own address");
+        return new Way(new Probe(own, host), peer.address());
     }
 
     /** Whether a way is that of pods. */
