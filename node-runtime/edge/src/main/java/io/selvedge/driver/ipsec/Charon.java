@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -32,8 +33,8 @@ public final class Charon {
     private static final Duration START_MAX = Duration.ofSeconds(10);
     private static final Duration POLL = Duration.ofMillis(5);
 
-    /** With a daemon that may hang. */
-    private static final Duration PATIENCE = Duration.ofSeconds(3);
+    /** With a daemon that may hang, and has mostly let a call time out before. */
+    private static final Duration PATIENCE = Duration.ofMillis(1_500);
 
     /** For one that is asked to end. */
     private static final Duration FAREWELL = Duration.ofMillis(500);
@@ -57,6 +58,11 @@ public final class Charon {
     private @Nullable IOException refusal;
     private long refusedAt;
     private volatile long silentSince;
+
+    /** How many have hung; and how many of {@link #before}, when this one was last examined. */
+    private final AtomicInteger hung = new AtomicInteger();
+
+    private volatile int hungBefore;
 
     /** Whether one has served, so that another one is a replacement. */
     private volatile boolean served;
@@ -134,6 +140,7 @@ public final class Charon {
     public synchronized boolean ensureRunning() throws IOException {
         if (before != null) {
             before.ensureRunning();
+            hungBefore = before.hung.get();
         }
         var running = process();
         if (running == null ? answers() : isWell(running)) {
@@ -190,8 +197,13 @@ public final class Charon {
         healed.accept(why + "; another one takes its place");
     }
 
+    /** Whether to examine it before it is called: what hung the other daemon may have hung both. */
+    boolean isSuspect() {
+        return !isWhole() || (before != null && before.hung.get() != hungBefore);
+    }
+
     /** Whether the daemon that runs has its device still; cheap, for it is asked every second. */
-    boolean isWhole() {
+    private boolean isWhole() {
         if (whole.getAsBoolean()) {
             return true;
         }
@@ -256,6 +268,7 @@ public final class Charon {
                                     .formatted(running.pid())
                             + " overloaded?");
         }
+        hung.incrementAndGet();
         end(running, "has stopped answering");
         return false;
     }

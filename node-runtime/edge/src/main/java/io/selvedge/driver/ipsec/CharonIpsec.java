@@ -96,7 +96,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
 
     /** Asks on the connection that is kept; only when that fails is the process looked at. */
     private void ready() throws IOException {
-        if (!charon.isWhole()) {
+        if (charon.isSuspect()) {
             charon.ensureRunning();
         }
         try {
@@ -209,7 +209,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
     }
 
     private List<Message> listed() throws IOException {
-        if (!charon.isWhole()) {
+        if (charon.isSuspect()) {
             charon.ensureRunning();
         }
         try {
