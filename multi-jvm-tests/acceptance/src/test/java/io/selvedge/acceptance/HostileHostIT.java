@@ -137,6 +137,25 @@ class HostileHostIT extends HostileHost {
             heals(name + " frozen", "kill -STOP " + frozen.pid());
             assertThat(Await.within(HEALED, () -> !frozen.isAlive())).as("%s ended", name).isTrue();
         }
+        var both = List.of(fabric.daemon("edge1", "charon"), fabric.daemon("edge1", "direct"));
+        heals(
+                "both frozen",
+                "kill -STOP %d %d".formatted(both.getFirst().pid(), both.getLast().pid()));
+        assertThat(Await.within(HEALED, () -> both.stream().noneMatch(ProcessHandle::isAlive)))
+                .isTrue();
+    }
+
+    /** Sooner than by the look at everything, as two times in a row show. */
+    @Test
+    void ourFilesAreDeleted() throws IOException {
+        var node = fabric.lab().files().resolve("nodes/edge1");
+        for (var name : List.of("cni/net.d/10-selvedge.conflist", "data/boot.nft")) {
+            var file = node.resolve(name);
+            var before = Files.readString(file);
+            Files.delete(file);
+            assertThat(Await.until(HEALED, () -> Files.exists(file))).as(name).isTrue();
+            assertThat(file).hasContent(before);
+        }
     }
 
     /** A VPN's, say: probes still pass, and half of a peer's pods are cut off. */
@@ -150,6 +169,22 @@ class HostileHostIT extends HostileHost {
             assertSaid("edge1", "10.244.4.128/26");
         }
         assertThat(Await.until(SOON, () -> fabric.status("edge1").isWell())).isTrue();
+    }
+
+    /**
+     * Docker's, say, with an address that the node has too: then the JDK cannot leave a group
+     * there.
+     */
+    @Test
+    void somebodyElsesDeviceComesAndGoes() {
+        try (var _ =
+                foreign("edge1", "ip link add docker0 up type bridge", "ip link del docker0")) {
+            run("ip address add 10.244.1.1/24 dev docker0");
+            assertSaid("edge1", "10.244.1.0/24");
+        }
+        assertThat(Await.until(SOON, () -> fabric.status("edge1").isWell()))
+                .as(() -> faults("edge1").toList().toString())
+                .isTrue();
     }
 
     /** A plant numbers its machines from 10/8, too: they are reached, and so is the cloud. */

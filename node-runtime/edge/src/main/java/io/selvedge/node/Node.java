@@ -9,14 +9,17 @@ import com.typesafe.config.ConfigFactory;
 import io.selvedge.disk.FolderLock;
 import io.selvedge.driver.Commands;
 import io.selvedge.driver.Pressure;
+import io.selvedge.driver.cni.CniDriver;
 import io.selvedge.driver.ip.KernelMonitor;
 import io.selvedge.driver.ip.PodEcho;
 import io.selvedge.driver.ip.ProbeNamespace;
+import io.selvedge.driver.nft.BootFilterDriver;
 import io.selvedge.driver.nft.NftDriver;
 import io.selvedge.membership.Mailboxes;
 import io.selvedge.membership.Trimmed;
 import io.selvedge.node.core.NodeCore;
 import io.selvedge.node.core.NodeInput;
+import io.selvedge.node.machine.FileWatch;
 import io.selvedge.node.metrics.HttpDoor;
 import io.selvedge.node.names.NameKeeper;
 import io.selvedge.node.paths.Alertness;
@@ -63,6 +66,7 @@ public final class Node implements Vitals, AutoCloseable {
     private final HttpDoor http;
     private final ClusterStarter cluster;
     private final KernelMonitor kernel;
+    private final FileWatch files;
     private final StatusBoard board;
     private final NameKeeper names;
 
@@ -73,6 +77,7 @@ public final class Node implements Vitals, AutoCloseable {
             HttpDoor http,
             ClusterStarter cluster,
             KernelMonitor kernel,
+            FileWatch files,
             StatusBoard board,
             NameKeeper names) {
         this.names = names;
@@ -82,6 +87,7 @@ public final class Node implements Vitals, AutoCloseable {
         this.http = http;
         this.cluster = cluster;
         this.kernel = kernel;
+        this.files = files;
         this.board = board;
     }
 
@@ -196,7 +202,23 @@ public final class Node implements Vitals, AutoCloseable {
                 LineServer.open(
                         settings.socket(),
                         LineServer.Answers.of(line -> answer(line, answers, http, cluster)));
-        return new Node(lock, fabric, status, http, cluster, kernel, board, names);
+        var files = watchFiles(settings, fabric);
+        return new Node(lock, fabric, status, http, cluster, kernel, files, board, names);
+    }
+
+    /**
+     * Those that a plan puts on the machine; of the conflist's folder, whatever comes and goes
+     * there.
+     */
+    private static FileWatch watchFiles(
+            NodeSettings settings, ActorSystem<NodeGuardian.Message> fabric) {
+        return new FileWatch(
+                List.of(
+                        settings.cniConfDir(),
+                        settings.cniConfDir().resolve(CniDriver.FILE),
+                        settings.dataDir().resolve(BootFilterDriver.FILE)),
+                Duration.ofSeconds(2),
+                () -> fabric.tell(new NodeGuardian.Happened(new NodeInput.MachineDoubted())));
     }
 
     private static NodeCore core(NodeSettings settings, Identity identity) {
@@ -275,6 +297,7 @@ public final class Node implements Vitals, AutoCloseable {
         status.close();
         http.close();
         kernel.close();
+        files.close();
         names.close();
         cluster.close();
         fabric.terminate();

@@ -91,6 +91,44 @@ class CniPluginsNetnsIT {
         }
     }
 
+    @Test
+    void n10_aSecondRangeOfAFamilyIsRoomForMorePods() throws IOException {
+        var conflist =
+                CniContract.conflist(
+                        1400,
+                        "10.244.1.0/30",
+                        "172.20.1.0/24",
+                        "fd44:0:0:1::/64",
+                        "fd45:0:0:1::/64");
+        var planned = new Planned<>(conflist, new Reason("a test wants it", List.of()));
+        var driver = new CniDriver(folder, folder.resolve("ipam"), null);
+        driver.apply(new Diff<>(new TreeSet<>(), List.of(planned)));
+        assertThat(driver.observe()).containsExactly(conflist.key());
+
+        try (var node = NetworkNamespace.create("machine-cni");
+                var one = NetworkNamespace.create("machine-cni");
+                var two = NetworkNamespace.create("machine-cni")) {
+            node.exec("ip link add cni0 up type bridge");
+            node.exec("sysctl -qw net.ipv4.ip_forward=1");
+            for (var pods : conflist.podCidrs()) {
+                node.exec("ip address add %s/%d dev cni0".formatted(pods.gateway(), pods.length()));
+            }
+            var chain =
+                    new CniChain(
+                            folder.resolve(CniDriver.FILE),
+                            CniChain.DEBIAN,
+                            folder.resolve("results"),
+                            node.commands().prefix());
+
+            assertThat(chain.add(new CniChain.Sandbox("one", "one", one.path())).addresses())
+                    .containsExactly(address("10.244.1.2"), address("fd44:0:0:1::2"));
+            assertThat(chain.add(new CniChain.Sandbox("two", "two", two.path())).addresses())
+                    .containsExactly(address("172.20.1.2"), address("fd44:0:0:1::3"));
+            one.exec("ping -c 1 -W 5 172.20.1.2");
+            assertThat(two.exec("ip -6 route show default")).contains("via fd44:0:0:1::1");
+        }
+    }
+
     private static IpAddress address(String literal) {
         return IpAddress.parse(literal);
     }

@@ -165,9 +165,11 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
         boolean seen = true;
         try {
             keeper.look();
+            board.faults().clear("paths");
         } catch (IOException failed) {
             seen = false;
-            LOG.atWarn().setCause(failed).log("paths not seen to; next try in a second");
+            LOG.debug("paths are not seen to; next try in a second", failed);
+            board.faults().say("paths", failed.getMessage());
         }
         var paths = keeper.paths();
         boolean complete =
