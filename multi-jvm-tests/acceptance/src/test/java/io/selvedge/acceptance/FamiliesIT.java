@@ -125,18 +125,32 @@ class FamiliesIT {
     void aFirewallThatDropsOneFamilyIsNamed() {
         assertThat(fabric.lab().awaitCarrying(SOON)).as("%s", fabric.lab().notCarrying()).isTrue();
         fabric.run("edge4", "ip6tables", "-P", "FORWARD", "DROP");
-        assertThat(Await.until(SOON, () -> sixIsDropped("edge1")))
+        assertThat(Await.until(SOON, () -> sixIsDropped("edge1", "FORWARD")))
                 .as("%s", fabric.status("edge4"))
                 .isTrue();
         fabric.run("edge4", "ip6tables", "-P", "FORWARD", "ACCEPT");
         assertThat(fabric.lab().awaitCarrying(SOON)).as("%s", fabric.lab().notCarrying()).isTrue();
     }
 
-    private static boolean sixIsDropped(String peer) {
+    @Test
+    void aFirewallThatDropsNeighbourDiscoveryIsNamed() {
+        assertThat(fabric.lab().awaitCarrying(SOON)).as("%s", fabric.lab().notCarrying()).isTrue();
+        fabric.run("edge4", "ip6tables", "-P", "INPUT", "DROP");
+        try {
+            fabric.run("edge4", "ip", "-6", "neighbour", "flush", "dev", "cni0");
+            assertThat(Await.until(SOON, () -> sixIsDropped("edge1", "INPUT")))
+                    .as(() -> fabric.status("edge4").toString())
+                    .isTrue();
+        } finally {
+            fabric.run("edge4", "ip6tables", "-P", "INPUT", "ACCEPT");
+        }
+    }
+
+    private static boolean sixIsDropped(String peer, String chain) {
         var tunnel = fabric.status("edge4").tunnel(peer);
         return tunnel != null
                 && tunnel.health().equals("degraded")
-                && tunnel.fault().contains("chain FORWARD of table ip6 filter");
+                && tunnel.fault().contains("chain " + chain + " of table ip6 filter");
     }
 
     /**

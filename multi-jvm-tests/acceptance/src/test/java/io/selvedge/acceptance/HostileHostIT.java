@@ -360,7 +360,8 @@ class HostileHostIT extends HostileHost {
                         files.resolve("node.conf").toString());
         assertThat(said.process().waitFor()).as(said.said()).isZero();
         assertThat(run("nft list tables")).isEmpty();
-        assertThat(run("ip rule").lines()).hasSize(2);
+        assertThat(run("ip rule").lines())
+                .allMatch(rule -> rule.matches("\\d+:\tfrom all lookup (local|main|default)"));
         assertThat(run("ip route show table all proto 83")).isEmpty();
         assertThat(run("ip -br link")).doesNotContain("selvedge", "ipsec", "cni0").contains("eth0");
         assertThat(files.resolve("cni/net.d")).isEmptyDirectory();

@@ -88,7 +88,11 @@ public final class IpDriver implements Driver<IpResource> {
                 found.add(bridge);
             }
         }
-        IpListing.probePods(links).forEach(found::add);
+        for (var pod : IpListing.probePods(links).toList()) {
+            if (probe.isWhole(pod)) {
+                found.add(pod);
+            }
+        }
         var routes = IpListing.objects(seen.get(1));
         IpListing.routes(routes).forEach(found::add);
         IpListing.edgeRoutes(routes).forEach(found::add);

@@ -92,7 +92,7 @@ final class IpListing {
     }
 
     /** The probe's cable, if it is plugged in at both ends, with what was written on it. */
-    static Stream<IpResource> probePods(List<Map<String, Object>> links) {
+    static Stream<IpResource.ProbePod> probePods(List<Map<String, Object>> links) {
         return links.stream()
                 .filter(link ->
                         text(link, "ifalias").startsWith(ProbeNamespace.ALIAS)

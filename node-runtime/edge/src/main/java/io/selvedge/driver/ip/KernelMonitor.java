@@ -51,7 +51,8 @@ public final class KernelMonitor implements AutoCloseable {
 
     /** A rule of routing that somebody else adds, which may lead our packets away. */
     static final Pattern FOREIGN_WAY =
-            Pattern.compile("\\d+:\tfrom (?!.* proto %d\\b).*".formatted(IpBatch.PROTOCOL));
+            Pattern.compile(
+                    "\\d+:\t(?:not )?from (?!.* proto %d\\b).*".formatted(IpBatch.PROTOCOL));
 
     /** A route or a rule of the table that is the group. */
     static final Pattern LOSS = Pattern.compile("Deleted .* (?:table|lookup) (\\d+)\\b.*");
@@ -93,7 +94,7 @@ public final class KernelMonitor implements AutoCloseable {
                         .collect(Collectors.joining("|"));
         return Pattern.compile(
                 """
-                (?x) Deleted\\ (?: \\d+:\\ (?:%1$s)[\\ :@].* | \\d+:\\tfrom\\ .* | .*\\ proto\\ %2$d\\ .* )
+                (?x) Deleted\\ (?: \\d+:\\ (?:%1$s)[\\ :@].* | \\d+:\\t.* | .*\\ proto\\ %2$d\\ .* )
                 | Deleted\\ \\d+:\\ veth.*\\ master\\ (?:%1$s)\\ .*
                 | Deleted\\ \\S+\\ dev\\ (?:%1$s)\\ proto\\ kernel\\ .*
                 | \\d+:\\ (?:%1$s)[:@][^<]*<(?![^>]*\\bUP\\b).*

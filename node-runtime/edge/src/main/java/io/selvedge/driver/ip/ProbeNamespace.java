@@ -3,6 +3,7 @@
 package io.selvedge.driver.ip;
 
 import io.selvedge.driver.Commands;
+import io.selvedge.model.Cidr;
 import io.selvedge.plan.IpResource.ProbePod;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -25,6 +26,27 @@ public record ProbeNamespace(Commands commands, String name) {
         var prefix = new ArrayList<>(commands.prefix());
         prefix.addAll(List.of("nsenter", "--net=/run/netns/" + name));
         return new Commands(prefix, commands.timeout());
+    }
+
+    /**
+     * Whether it has its routes still, and so its addresses: of its inside the kernel tells
+     * nothing.
+     */
+    boolean isWhole(ProbePod pod) throws IOException {
+        var listed =
+                inside().attempt(
+                                Map.of(), "", List.of("ip", "-j", "route", "show", "table", "all"));
+        var routed =
+                IpListing.objects(listed.exit() == 0 ? listed.stdout() : "").stream()
+                        .map(route ->
+                                IpListing.cidr(
+                                        IpListing.text(route, "dst"),
+                                        null,
+                                        route.containsKey("pref")))
+                        .collect(Collectors.toSet());
+        return pod.podCidrs().stream()
+                .allMatch(
+                        cidr -> routed.contains(cidr) && routed.contains(Cidr.of(cidr.base(), 0)));
     }
 
     void make(ProbePod pod) throws IOException {

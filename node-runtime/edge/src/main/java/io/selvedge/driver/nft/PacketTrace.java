@@ -51,6 +51,10 @@ public final class PacketTrace {
                     .map(each -> each + TRACED)
                     .collect(Collectors.joining("\n"));
 
+    /** Neighbour discovery (RFC 4861), which a firewall of IPv6 can drop, unlike ARP. */
+    private static final String DISCOVERY =
+            "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert }" + TRACED;
+
     /** One line of {@code nft monitor trace}: the packet's number, the chain, what it did. */
     private static final Pattern LINE =
             Pattern.compile("trace id (\\w+) (\\w+) (\\S+) (\\S+) (packet:|rule|policy) ?(.*)");
@@ -160,8 +164,10 @@ public final class PacketTrace {
      * What a trace showed.
      *
      * @param ike of the messages between IKE daemons, whoever's
+     * @param discovery by device, what dropped neighbour discovery there
      */
-    public record Trails(Map<Flow, Trail> flows, Map<Flow, Trail> ike) {
+    public record Trails(
+            Map<Flow, Trail> flows, Map<Flow, Trail> ike, Map<String, Drop> discovery) {
         /** Whose messages of IKE were dropped, in the order of their ends. */
         public SortedMap<Flow, Drop> droppedIke() {
             var dropped =
@@ -199,7 +205,7 @@ public final class PacketTrace {
                 	chain %5$s { type filter hook postrouting priority 400; }
                 	chain %6$s { type filter hook input priority 400; }
                 """
-                        .formatted(TABLE, wanted, IKE, FORWARDED, LEFT, TAKEN);
+                        .formatted(TABLE, wanted, IKE + "\n" + DISCOVERY, FORWARDED, LEFT, TAKEN);
         if (commands.attempt(Map.of(), table + arrives(), List.of("nft", "-f", "-")).exit() != 0) {
             commands.run(table + "}\n", "nft", "-f", "-"); // A kernel without hooks that early.
         }
@@ -251,6 +257,7 @@ public final class PacketTrace {
     private static final class Packet {
         private final @Nullable Flow flow;
         private final boolean ike;
+        private final boolean discovery;
         private final Set<String> ours = new HashSet<>();
         private @Nullable String entry;
         private @Nullable String device;
@@ -263,6 +270,7 @@ public final class PacketTrace {
                             ? new Flow(
                                     IpAddress.parse(ends.group(1)), IpAddress.parse(ends.group(2)))
                             : null;
+            discovery = header.contains(" icmpv6 type nd-neighbor-");
             var ports = PORTS.matcher(header);
             ike =
                     ports.find()
@@ -323,12 +331,18 @@ public final class PacketTrace {
         }
         var flows = new HashMap<Flow, Trail>();
         var ike = new HashMap<Flow, Trail>();
+        var discovery = new HashMap<String, Drop>();
         for (var packet : packets.values()) {
-            if (packet.flow != null) {
+            if (packet.discovery) {
+                var device = packet.entry == null ? packet.device : packet.entry;
+                if (device != null && packet.dropped != null) {
+                    discovery.put(device, packet.dropped);
+                }
+            } else if (packet.flow != null) {
                 (packet.ike ? ike : flows).merge(packet.flow, packet.trail(), Trail::and);
             }
         }
-        return new Trails(Map.copyOf(flows), Map.copyOf(ike));
+        return new Trails(Map.copyOf(flows), Map.copyOf(ike), Map.copyOf(discovery));
     }
 
     private static @Nullable Drop dropped(String table, String chain, boolean policy, String says) {

@@ -4,6 +4,7 @@ package io.selvedge.node.health;
 
 import io.selvedge.driver.Commands;
 import io.selvedge.driver.nft.PacketTrace;
+import io.selvedge.driver.nft.PacketTrace.Drop;
 import io.selvedge.driver.nft.PacketTrace.Flow;
 import io.selvedge.driver.nft.PacketTrace.Trail;
 import io.selvedge.driver.nft.PacketTrace.Trails;
@@ -34,6 +35,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,10 +64,14 @@ final class Diagnosis {
         void send() throws IOException;
     }
 
-    /** What was seen of all, and by which devices tunnels are entered. */
+    /**
+     * What was seen of all, by which devices tunnels are entered, and what drops pods' neighbour
+     * discovery.
+     */
     private record Evidence(
             Trails trails,
             Set<String> tunnels,
+            @Nullable Drop discovery,
             Set<IpAddress> doors,
             Set<IpAddress> unroutable,
             Set<Knock> open) {}
@@ -173,7 +179,14 @@ final class Diagnosis {
         Set<Knock> open = ConcurrentHashMap.newKeySet();
         try (var knocker = knockers.apply(open::add)) {
             var trails = trace.follow(flows, () -> send(cases, knocker));
-            var evidence = new Evidence(trails, tunnels, doors, unroutable(doors), open);
+            var discovery =
+                    plan.cni().values().stream()
+                            .flatMap(pods ->
+                                    Stream.ofNullable(
+                                            trails.discovery().get(pods.resource().bridge())))
+                            .findFirst()
+                            .orElse(null);
+            var evidence = new Evidence(trails, tunnels, discovery, doors, unroutable(doors), open);
             var found = new TreeMap<String, Fault>();
             for (var each : cases) {
                 var fault = fault(each, evidence);
@@ -245,6 +258,13 @@ final class Diagnosis {
         if (silent.kind() == Kind.SHORTCUT) {
             var end = outside(silent, seen);
             return end == null ? null : detour(end.words());
+        }
+        var discovery = seen.discovery();
+        if (silent.kind() == Kind.ANSWERS && way.target().isV6() && discovery != null) {
+            return new Fault(
+                    Step.FIREWALL,
+                    "neighbour discovery of pods is dropped here by %s: to let it pass: nft insert rule %s %s icmpv6 type '{ nd-neighbor-solicit, nd-neighbor-advert }' accept"
+                            .formatted(discovery, discovery.table(), discovery.chain()));
         }
         if (silent.isOfPackets()) {
             var there = way.there();

@@ -22,6 +22,8 @@ import io.selvedge.paths.Distances;
 import io.selvedge.paths.Health;
 import io.selvedge.paths.Knock;
 import io.selvedge.paths.PeerHealth;
+import io.selvedge.paths.PeerHealth.Fault;
+import io.selvedge.paths.PeerHealth.Step;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.paths.Proofs;
 import io.selvedge.plan.PeerPlan;
@@ -364,7 +366,16 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
                         reasons.searching(due, now());
                         return () -> diagnosis.of(due, current);
                     },
-                    reasons::found);
+                    this::found);
+        }
+    }
+
+    /** What stops packets on this machine may be ours to mend, and the kernel not have told. */
+    private void found(Map<String, Fault> faults) {
+        reasons.found(faults);
+        if (faults.values().stream()
+                .anyMatch(each -> each.step() == Step.NODE || each.step() == Step.ROUTE)) {
+            parts.core().accept(new NodeInput.MachineDoubted());
         }
     }
 

@@ -118,6 +118,16 @@ class IpDriverNetnsIT extends IpContract {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"route del default", "route flush dev eth0", "address flush dev eth0"})
+    void aProbePodThatLostItsWayIsMadeAnew(String mishap) throws IOException {
+        reconcile(first());
+        node.exec("ip -n %s %s".formatted(probe().name(), mishap));
+        reconcile(first());
+        assertThat(node.exec("ip -n %s route show default".formatted(probe().name())))
+                .contains("via 10.244.1.1");
+    }
+
     @Test
     void thePodBridgeHasNoAddressButItsGateways() throws IOException {
         reconcile(first());

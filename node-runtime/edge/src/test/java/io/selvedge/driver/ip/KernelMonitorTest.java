@@ -72,6 +72,7 @@ class KernelMonitorTest {
     void aRuleThatMayLeadOurPacketsAwayIsHeard() {
         assertThat(KernelMonitor.FOREIGN_WAY.asMatchPredicate())
                 .accepts("50:\tfrom all to 10.244.4.0/24 lookup 77 ")
+                .accepts("205:\tnot from all fwmark 0xca6c lookup 51820")
                 .rejects("90:\tfrom 100.71.0.11 tos 0x14 lookup 222 proto 83 ")
                 .rejects("Deleted 50:\tfrom all to 10.244.4.0/24 lookup 77 ");
     }
