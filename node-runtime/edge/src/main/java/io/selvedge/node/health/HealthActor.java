@@ -283,7 +283,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     /** What passed may pass no more, and what did not may. */
     private Behavior<Command> onBarred() {
         reasons.doubt();
-        sizes.doubt();
+        sizes.doubt(now());
         connections.doubt(now());
         return this;
     }

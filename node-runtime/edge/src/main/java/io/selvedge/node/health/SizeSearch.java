@@ -67,8 +67,11 @@ final class SizeSearch {
         if (trial.passes(FULL)) {
             return 0;
         }
-        int largest = NONE;
-        int low = 0;
+        if (!trial.passes(SIZES[0])) {
+            return NONE;
+        }
+        int largest = SIZES[0];
+        int low = 1;
         int high = SIZES.length - 1;
         while (low <= high) {
             int middle = (low + high) / 2;
@@ -80,7 +83,7 @@ final class SizeSearch {
             }
         }
         // The way may have come back meanwhile, for packets of all sizes.
-        return largest != NONE && trial.passes(FULL) ? 0 : largest;
+        return trial.passes(FULL) ? 0 : largest;
     }
 
     private static boolean passes(Way way, int size, List<String> how) throws IOException {

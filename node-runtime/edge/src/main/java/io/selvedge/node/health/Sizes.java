@@ -22,6 +22,12 @@ final class Sizes {
     /** Until what brought nothing is tried again. */
     private static final long SOON_MILLIS = 20_000;
 
+    /**
+     * By then small probes have shown whether anything passes, whose reason is to be searched
+     * first.
+     */
+    private static final long DOUBTED_MILLIS = 5_000;
+
     private static final Found FULL = new Found(0, 0);
 
     private final Map<String, Size> sizes = new HashMap<>();
@@ -60,8 +66,10 @@ final class Sizes {
     }
 
     /** Has all tried again, for something changed that may stop large packets. */
-    void doubt() {
-        sizes.replaceAll((_, known) -> new Size(known.found(), known.path(), Searches.NEVER));
+    void doubt(long now) {
+        long soon = now - AGAIN_MILLIS + DOUBTED_MILLIS;
+        sizes.replaceAll(
+                (_, known) -> new Size(known.found(), known.path(), Math.min(known.at(), soon)));
     }
 
     /** Notes what passes; true when the tunnel takes another size than before. */
