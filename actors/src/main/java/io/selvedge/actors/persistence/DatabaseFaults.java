@@ -5,11 +5,15 @@ package io.selvedge.actors.persistence;
 import io.selvedge.actors.persistence.JournalSettings.H2;
 import io.selvedge.actors.persistence.JournalSettings.PostgreSql;
 import java.sql.SQLException;
+import java.util.Set;
 
 /** What a database's refusal means for whoever wrote the setting. */
 final class DatabaseFaults {
     private static final int H2_IN_USE = 90020;
     private static final int H2_CORRUPT = 90030;
+
+    /** Closed, shut down, and the failed write itself. */
+    private static final Set<Integer> H2_CLOSED = Set.of(90098, 90121, 90028);
 
     private DatabaseFaults() {}
 
@@ -21,6 +25,11 @@ final class DatabaseFaults {
                 };
         boolean inUse = settings instanceof H2 && failed.getErrorCode() == H2_IN_USE;
         return new JournalException(JournalSettings.FIELD + ": " + said, failed, inUse);
+    }
+
+    /** Whether H2 refuses because it has closed its file. */
+    static boolean isClosed(SQLException failed) {
+        return H2_CLOSED.contains(failed.getErrorCode());
     }
 
     private static String ofFile(H2 file, SQLException failed) {

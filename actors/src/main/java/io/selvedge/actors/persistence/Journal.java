@@ -7,6 +7,7 @@ import com.typesafe.config.ConfigFactory;
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import io.selvedge.socket.LineServer;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;
@@ -27,6 +28,7 @@ public final class Journal implements AutoCloseable {
     private final HikariDataSource reads;
     private final JournalMembers membership;
     private final @Nullable LineServer exports;
+    private volatile boolean left;
 
     private Journal(Connector connector, JournalLock seat, JournalClaim claim) {
         this.connector = connector;
@@ -116,8 +118,25 @@ public final class Journal implements AutoCloseable {
         }
     }
 
+    /**
+     * The folder of a file that H2 has closed, as it does for good after one write has failed; null
+     * while it is open, and for a server, which comes back by itself. For one thread.
+     */
+    public @Nullable Path closedFile() {
+        if (!(connector.settings() instanceof JournalSettings.H2 file)) {
+            return null;
+        }
+        try {
+            seat.touch();
+            return null;
+        } catch (SQLException closed) {
+            return left || !DatabaseFaults.isClosed(closed) ? null : file.folder();
+        }
+    }
+
     @Override
     public void close() throws JournalException {
+        left = true;
         if (exports != null) {
             exports.close();
         }

@@ -52,6 +52,13 @@ final class JournalLock implements AutoCloseable {
         }
     }
 
+    /** Reads a row, and not what was remembered of it. */
+    void touch() throws SQLException {
+        try (var statement = connection.createStatement()) {
+            statement.execute("SELECT fabric, RANDOM() FROM authority");
+        }
+    }
+
     private void lock(Connector connector, JournalClaim claim)
             throws SQLException, JournalException {
         try (var statement = connection.createStatement()) {

@@ -37,6 +37,19 @@ class H2JournalTest extends JournalContract {
         }
     }
 
+    /** As after a write that a full disk has refused. */
+    @Test
+    void aFileThatH2HasClosedIsTold(@TempDir Path folder) throws Exception {
+        var journal = open(folder);
+        try (journal;
+                var connection = Connector.of(settings(folder)).connect()) {
+            assertThat(journal.closedFile()).isNull();
+            connection.createStatement().execute("SHUTDOWN IMMEDIATELY");
+            assertThat(journal.closedFile()).startsWith(folder);
+        }
+        assertThat(journal.closedFile()).as("of one that was left").isNull();
+    }
+
     @Test
     void whatWasUnderWayWhenAPoolClosedLocksNothing(@TempDir Path folder) throws Exception {
         var insert = "INSERT INTO written VALUES ('it')";

@@ -260,6 +260,11 @@ public final class CloudAuthority implements NodeAuthority {
         return feed != null && feed.isOnDuty();
     }
 
+    /** As {@link Journal#closedFile}. */
+    public @Nullable Path closedFile() {
+        return journal.closedFile();
+    }
+
     /** Runs something beside it, in a thread that is interrupted when this closes. */
     public void runs(String name, Runnable chore) {
         chores.add(Thread.ofVirtual().name(name).start(chore));

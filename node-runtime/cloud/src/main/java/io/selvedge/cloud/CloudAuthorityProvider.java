@@ -36,6 +36,7 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
         var authority =
                 CloudAuthority.open(
                         parts(node, settings, host), host.held(), host.publish(), objects);
+        authority.runs("journal-watch", new JournalWatch(authority::closedFile, host.faults()));
         var cluster = settings.folders() == null ? null : settings.folders().cluster();
         if (cluster != null) {
             authority.runs(
