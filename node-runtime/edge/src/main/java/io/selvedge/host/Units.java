@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.host;
 
+import io.selvedge.command.CommandException;
+import io.selvedge.command.ExitCode;
 import io.selvedge.disk.AtomicFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -12,6 +14,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SequencedMap;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * What systemd is told on a node's machine: a unit that closes it before any network is up, and the
@@ -26,6 +30,8 @@ record Units(Path root) {
     private static final String DROP_INS = ".service.d";
     private static final String NODE = "selvedge.service";
     private static final String FILTER = "selvedge-filter.service";
+
+    private static final Pattern SPECIAL = Pattern.compile("[\\s\"'`\\\\$%;&|<>()*?\\[]");
 
     /** Units that would start another IKE daemon. */
     private static final List<String> OTHERS =
@@ -43,6 +49,15 @@ record Units(Path root) {
      * @param command starts the node
      */
     void write(Path bootFilter, Path leases, List<String> command) throws IOException {
+        Stream.concat(Stream.of(bootFilter, leases).map(Path::toString), command.stream())
+                .filter(word -> SPECIAL.matcher(word).find())
+                .findFirst()
+                .ifPresent(word -> {
+                    throw new CommandException(
+                            ExitCode.USAGE,
+                            "'%s' has a character that systemd or a shell takes for something else: choose a path of letters, digits and / . _ -"
+                                    .formatted(word));
+                });
         for (var unit : units(bootFilter, leases, command).entrySet()) {
             AtomicFile.write(folder().resolve(unit.getKey()), unit.getValue());
         }

@@ -3,6 +3,7 @@
 package io.selvedge.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.file.FileSystems;
@@ -37,6 +38,18 @@ class UnitsTest {
                         "WatchdogSec=",
                         "StartupCPUWeight=",
                         "ExecStart=java node");
+    }
+
+    @Test
+    void aPathThatWouldBeTornInTwoIsRefused() {
+        assertThatThrownBy(() ->
+                        new Units(root)
+                                .write(
+                                        Path.of("/my data/boot.nft"),
+                                        Path.of("/leases"),
+                                        List.of("java")))
+                .hasMessageContaining("/my data/boot.nft");
+        assertThat(root).isEmptyDirectory();
     }
 
     /** Else a node has no address left after some power cuts. */
