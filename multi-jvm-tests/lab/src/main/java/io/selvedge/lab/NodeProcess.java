@@ -25,8 +25,11 @@ import org.jspecify.annotations.Nullable;
 public final class NodeProcess {
     private static final String MAIN = NodeMain.class.getName();
 
-    /** Starts a process again that ended itself because it hung, as a unit of systemd would. */
-    private static final String UNIT = "\"$@\"; while [ $? -eq 70 ]; do \"$@\"; done";
+    /**
+     * Starts a process again that hung (70) or ran out of memory (3), as a unit of systemd would.
+     */
+    private static final String UNIT =
+            "\"$@\"; while case $? in 3 | 70) ;; *) false ;; esac; do \"$@\"; done";
 
     /**
      * The unit's StartupCPUWeight, for as long as a boot lasts: sessions share processors here as
