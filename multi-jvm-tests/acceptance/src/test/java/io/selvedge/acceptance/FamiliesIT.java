@@ -105,6 +105,7 @@ class FamiliesIT {
                 sysctl -qw net.ipv6.conf.{ipsec0,ipsec1,cni0,selvedge0}.disable_ipv6=1
                 ip route flush dev cni0; ip -6 route del fd00:244:0:1::/64 dev cni0
                 ip address flush dev cni0; ip neighbour flush dev cni0
+                ip link set cni0 arp off
                 ip link set cni0 address 02:00:00:00:00:77
                 for cable in $(ip -br link | grep -o '^veth[0-9a-f]*'); do ip link set $cable down; done
                 """;

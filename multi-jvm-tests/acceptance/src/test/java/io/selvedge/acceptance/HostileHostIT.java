@@ -145,6 +145,20 @@ class HostileHostIT extends HostileHost {
                 .isTrue();
     }
 
+    @Test
+    void theListenerToTheKernelIsStopped() {
+        var monitor =
+                run("ip netns pids " + fabric.lab().netns("edge1").name())
+                        .lines()
+                        .flatMap(pid -> ProcessHandle.of(Long.parseLong(pid)).stream())
+                        .filter(each ->
+                                each.info().commandLine().orElse("").contains("ip -o monitor"))
+                        .findFirst()
+                        .orElseThrow();
+        heals("ip monitor stopped", "kill -STOP " + monitor.pid(), "ip link set ipsec0 down");
+        assertThat(Await.until(HEALED, () -> !monitor.isAlive())).isTrue();
+    }
+
     /** Sooner than by the look at everything, as two times in a row show. */
     @Test
     void ourFilesAreDeleted() throws IOException {

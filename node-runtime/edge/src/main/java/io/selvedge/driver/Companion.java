@@ -6,6 +6,8 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -55,6 +57,19 @@ public final class Companion implements AutoCloseable {
             }
         }
         return line.toString();
+    }
+
+    /**
+     * Ends it if a signal has stopped it: it would be silent for ever, as it is when all is well.
+     */
+    public void endIfStopped() {
+        try {
+            if (Files.readString(Path.of("/proc/" + process.pid() + "/stat")).contains(") T ")) {
+                close();
+            }
+        } catch (IOException ended) {
+            // Who reads it hears of that.
+        }
     }
 
     @Override

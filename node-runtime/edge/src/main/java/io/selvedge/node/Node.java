@@ -284,6 +284,7 @@ public final class Node implements Vitals, AutoCloseable {
 
     @Override
     public void sayHung(Duration patience) {
+        kernel.look();
         var silent = board.heartbeats().silentFor(patience);
         if (silent.isEmpty()) {
             board.faults().clear("threads");

@@ -87,6 +87,15 @@ record Impairments(
                         .mapToLong(port -> number(port, "mtu"))
                         .reduce(NodeDefaults.TUNNEL_MTU, Math::min);
         for (var bridge : bridge(links, device).toList()) {
+            if (IpListing.hasFlag(bridge, "NOARP")) {
+                lines.add("link set dev " + device + " arp on");
+            }
+            ports.stream()
+                    .filter(IpListing::isDisabledPort)
+                    .forEach(port ->
+                            lines.add(
+                                    "link set dev %s type bridge_slave state 3"
+                                            .formatted(text(port, "ifname"))));
             if (number(bridge, "mtu") < mtu) {
                 lines.add("link set dev %s mtu %d".formatted(device, mtu));
             }

@@ -55,6 +55,8 @@ public final class IpDriver implements Driver<IpResource> {
     /** As last observed. */
     private List<IpResource.PodBridge> bridges = List.of();
 
+    private List<Map<String, Object>> observed = List.of();
+
     /**
      * @param sysctls names of the settings that are looked at; others are, once they were planned
      * @param forwarders names of the devices that have to forward
@@ -82,6 +84,7 @@ public final class IpDriver implements Driver<IpResource> {
         var seen = look();
         var links = IpListing.objects(seen.getFirst());
         IpListing.devices(links).forEach(found::add);
+        observed = links;
         bridges = IpListing.podBridges(links).toList();
         for (var bridge : bridges) {
             if (new LoosePods(commands).of(bridge, links).isEmpty()) {
@@ -203,6 +206,10 @@ public final class IpDriver implements Driver<IpResource> {
                     .formatted(others.getFirst(), NodeDefaults.PATH_TABLE);
         }
         for (var pods : bridges) {
+            var astray = new LoosePods(commands).astray(pods, observed);
+            if (astray != null) {
+                return astray;
+            }
             for (boolean v6 : pods.podCidrs().stream().map(Cidr::isV6).distinct().toList()) {
                 var family = v6 ? "-6" : "-4";
                 var said =

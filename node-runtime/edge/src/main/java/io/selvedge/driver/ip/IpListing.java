@@ -118,11 +118,22 @@ final class IpListing {
      * them.
      */
     static List<Cable> looseCables(List<Map<String, Object>> links) {
-        return links.stream()
-                .filter(link ->
+        return cables(links.stream().filter(link -> !link.containsKey("master")));
+    }
+
+    /** Those in other bridges than this one. */
+    static List<Cable> cablesBeside(String bridge, List<Map<String, Object>> links) {
+        return cables(
+                links.stream()
+                        .filter(link ->
+                                link.containsKey("master")
+                                        && !text(link, "master").equals(bridge)));
+    }
+
+    private static List<Cable> cables(Stream<Map<String, Object>> links) {
+        return links.filter(link ->
                         text(link, "ifname").startsWith("veth")
                                 && link.containsKey("link_netnsid")
-                                && !link.containsKey("master")
                                 && list(link, "flags").contains("LOWER_UP")
                                 && globalAddresses(link).findAny().isEmpty())
                 .map(link ->
@@ -344,7 +355,19 @@ final class IpListing {
     }
 
     static boolean isUp(Map<String, Object> link) {
-        return list(link, "flags").contains("UP");
+        return hasFlag(link, "UP");
+    }
+
+    static boolean hasFlag(Map<String, Object> link, String flag) {
+        return list(link, "flags").contains(flag);
+    }
+
+    /** Whether a cable that works is in a bridge that forwards nothing of it. */
+    static boolean isDisabledPort(Map<String, Object> link) {
+        return text(link, "operstate").equals("UP")
+                && link.get("linkinfo") instanceof Map<?, ?> info
+                && info.get("info_slave_data") instanceof Map<?, ?> port
+                && "disabled".equals(port.get("state"));
     }
 
     static boolean hasLinkLocal(Map<String, Object> link) {

@@ -98,6 +98,7 @@ public final class KernelMonitor implements AutoCloseable {
                 | Deleted\\ \\d+:\\ veth.*\\ master\\ (?:%1$s)\\ .*
                 | Deleted\\ \\S+\\ dev\\ (?:%1$s)\\ proto\\ kernel\\ .*
                 | \\d+:\\ (?:%1$s)[:@][^<]*<(?![^>]*\\bUP\\b).*
+                | \\d+:\\ (?:%1$s):[^<]*<[^>]*BROADCAST[^>]*NOARP.*
                 | \\d+:\\ veth[^<]*<(?![^>]*\\bUP\\b).*\\ master\\ (?:%1$s)\\ .*
                 | \\d+:\\ (?:%1$s)[:@][^<]*<[^>]*>\\ mtu\\ (?:1[0-3]\\d\\d|\\d{1,3})\\ .*
                 | (?!.*\\ proto\\ %2$d\\ ).*\\ table\\ %3$d\\ .*
@@ -138,6 +139,14 @@ public final class KernelMonitor implements AutoCloseable {
      */
     public void onLoss(int table, Runnable listener) {
         losses.put(Integer.toString(table), listener);
+    }
+
+    /**
+     * Sees to it that no program of its own is silent because it was stopped; to be called now and
+     * then.
+     */
+    public void look() {
+        running.forEach(Companion::endIfStopped);
     }
 
     /** Grows whenever devices, addresses or routes of this host may have become others. */

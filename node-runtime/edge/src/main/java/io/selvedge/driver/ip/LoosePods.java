@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Pods whose cable is in no bridge, for somebody pulled it or deleted the bridge: no runtime looks
@@ -18,7 +19,20 @@ import java.util.TreeMap;
 record LoosePods(Commands commands) {
     /** Their namespaces by cable, among the devices of {@code ip -j -d address show}. */
     Map<String, String> of(PodBridge bridge, List<Map<String, Object>> links) throws IOException {
-        var loose = IpListing.looseCables(links);
+        return ours(bridge, IpListing.looseCables(links));
+    }
+
+    /** In words, those whom somebody has plugged into another bridge, which is not ours to undo. */
+    @Nullable String astray(PodBridge bridge, List<Map<String, Object>> links) throws IOException {
+        var cables = ours(bridge, IpListing.cablesBeside(bridge.name(), links)).keySet();
+        return cables.isEmpty()
+                ? null
+                : "%d pods hang on another bridge than %s, and reach nobody: restart them, or 'ip link set %s nomaster'"
+                        .formatted(cables.size(), bridge.name(), cables.iterator().next());
+    }
+
+    private Map<String, String> ours(PodBridge bridge, List<IpListing.Cable> loose)
+            throws IOException {
         if (loose.isEmpty()) {
             return Map.of();
         }

@@ -57,12 +57,12 @@ public record ProbeNamespace(Commands commands, String name) {
                 "link add dev %s type veth peer name eth0 netns %s".formatted(CABLE, name),
                 "link set dev %s master %s up".formatted(CABLE, pod.bridge()));
         var lines = new ArrayList<>(List.of("link set dev lo up", "link set dev eth0 up"));
-        for (var cidr : pod.podCidrs()) {
+        for (var cidr : pod.podCidrs().reversed()) {
             var address = Objects.requireNonNull(cidr.probe());
             lines.add(
                     "address add %s/%d dev eth0%s"
                             .formatted(address, cidr.length(), cidr.isV6() ? " nodad" : ""));
-            lines.add("route replace default via " + cidr.gateway()); // one of a family will do
+            lines.add("route replace default via " + cidr.gateway()); // the first of a family stays
         }
         batch(List.of("ip", "-n", name, "-batch", "-"), lines.toArray(String[]::new));
         var cidrs = pod.podCidrs().stream().map(Objects::toString).collect(Collectors.joining(","));

@@ -415,7 +415,7 @@ final class Diagnosis {
         }
         return new Fault(
                 Step.ROUTE,
-                "the kernel here forwards no packet %s: 'ip rule', '%s' and the sysctls forwarding and rp_filter of its devices say why"
+                "the kernel here forwards no packet %s: 'ip rule', '%s', 'ip xfrm policy' and the sysctls forwarding and rp_filter of its devices say why"
                         .formatted(direction, flow.routeGet(trail.entry())));
     }
 

@@ -129,6 +129,23 @@ class IpDriverNetnsIT extends IpContract {
     }
 
     @Test
+    void aPodOnAnotherBridgeIsNamedAndLeftThere() throws IOException {
+        reconcile(first());
+        try (var pod = NetworkNamespace.create("machine-pod")) {
+            NetworkNamespace.wire(node, "veth1", pod, "eth0");
+            pod.exec("ip address add 10.244.1.2/24 dev eth0");
+            node.exec("ip link add docker0 type bridge");
+            node.exec("ip link set veth1 master docker0");
+            reconcile(first());
+
+            var driver = opened();
+            var _ = driver.observe();
+            assertThat(driver.hindrance()).contains("another bridge than cni0", "veth1");
+            assertThat(node.exec("ip link show veth1")).contains("master docker0");
+        }
+    }
+
+    @Test
     void thePodBridgeHasNoAddressButItsGateways() throws IOException {
         reconcile(first());
         node.exec("ip address add 10.42.7.1/24 dev cni0");
