@@ -134,10 +134,14 @@ public final class IpDriver implements Driver<IpResource> {
         }
         var batch = IpBatch.of(withoutReplaced(diff), IpListing.bridges(links));
         batch(batch.devices());
-        batch(
-                forwarders.stream()
-                        .flatMap(each -> Impairments.ofLinks(links, each).stream())
-                        .toList());
+        var early = ofLinks(links);
+        if (!early.isEmpty()) { // What fails of these keeps nothing from being closed, and is told
+            // last.
+            commands.attempt(
+                    Map.of(),
+                    String.join("\n", early) + "\n",
+                    List.of("ip", "-force", "-batch", "-"));
+        }
         write(Impairments.v6Enabled(diff));
         batch(batch.first());
         probe(diff);
@@ -170,9 +174,17 @@ public final class IpDriver implements Driver<IpResource> {
     /** Last, for it is of devices as the rest has left them. */
     private void mend() throws IOException {
         var seen = look();
-        var impairments = impairments(IpListing.objects(seen.getFirst()), seen, settings());
+        var links = IpListing.objects(seen.getFirst());
+        var impairments = impairments(links, seen, settings());
         batch(forwarders.stream().flatMap(each -> impairments.ofBridge(each).stream()).toList());
         write(forwarders.stream().flatMap(each -> impairments.sysctls(each).stream()).toList());
+        batch(ofLinks(links));
+    }
+
+    private List<String> ofLinks(List<Map<String, Object>> links) {
+        return forwarders.stream()
+                .flatMap(each -> Impairments.ofLinks(links, each).stream())
+                .toList();
     }
 
     private List<String> look() throws IOException {
