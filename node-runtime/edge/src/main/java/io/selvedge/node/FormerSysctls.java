@@ -3,12 +3,14 @@
 package io.selvedge.node;
 
 import io.selvedge.disk.AtomicFile;
+import io.selvedge.driver.ip.IpDriver;
 import io.selvedge.plan.NodeDefaults;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -36,11 +38,13 @@ record FormerSysctls(Path dataDir) {
     /**
      * Once; later starts find what the node itself has set. A full disk keeps no node from
      * starting.
+     *
+     * @param bridge of pods; one that is there already is FabEdge's, and may be given back
      */
-    void remember() {
+    void remember(String bridge) {
         try {
             if (Files.notExists(file())) {
-                write();
+                write(bridge);
             }
         } catch (IOException failed) {
             LoggerFactory.getLogger(FormerSysctls.class)
@@ -50,9 +54,10 @@ record FormerSysctls(Path dataDir) {
         }
     }
 
-    private void write() throws IOException {
+    private void write(String bridge) throws IOException {
         var settings = new ArrayList<Path>();
-        Stream.concat(NodeDefaults.sysctls().stream(), OTHERS.stream())
+        Stream.of(NodeDefaults.sysctls(), OTHERS, IpDriver.settingsOf(bridge))
+                .flatMap(Collection::stream)
                 .forEach(name -> settings.add(KERNEL.resolve(name.replace('.', '/'))));
         if (Files.isDirectory(DEVICES_V6)) {
             try (var devices = Files.list(DEVICES_V6)) {

@@ -136,7 +136,7 @@ public final class Node implements Vitals, AutoCloseable {
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
         DataFormat.require(settings.dataDir());
         var lock = FolderLock.take(settings.dataDir());
-        new FormerSysctls(settings.dataDir()).remember();
+        new FormerSysctls(settings.dataDir()).remember(settings.cniBridge());
         var desk = new ReportDesk();
         board.faults().tell(desk::fault);
         var ledger = new OperationLedger(desk::operation);

@@ -73,6 +73,14 @@ public final class IpDriver implements Driver<IpResource> {
         this.forwarders = Collections.unmodifiableSortedSet(new TreeSet<>(forwarders));
     }
 
+    /** The names of all settings of the kernel that may be changed for a device that forwards. */
+    public static List<String> settingsOf(String device) {
+        return Stream.concat(
+                        Forwarding.settings(device).keySet().stream(),
+                        Impairments.settings(device).stream())
+                .toList();
+    }
+
     @Override
     public String name() {
         return "ip";
@@ -340,8 +348,7 @@ public final class IpDriver implements Driver<IpResource> {
         var command = new ArrayList<>(List.of("sysctl"));
         command.addAll(sysctls);
         for (var device : forwarders) {
-            command.addAll(Forwarding.settings(device).keySet());
-            command.addAll(Impairments.settings(device));
+            command.addAll(settingsOf(device));
         }
         if (command.size() == 1) {
             return Map.of();
