@@ -7,6 +7,7 @@ import io.selvedge.command.CommandException;
 import io.selvedge.command.ExitCode;
 import io.selvedge.command.FabricApi;
 import io.selvedge.host.NodeSocket;
+import io.selvedge.host.Question;
 import io.selvedge.lab.LabSession;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
@@ -56,6 +57,12 @@ final class AuthorityClient implements FabricApi {
 
     AuthorityClient() {
         this(new NodeSocket());
+    }
+
+    /** Of whom a question names. */
+    AuthorityClient(Question question) {
+        this(new NodeSocket(question));
+        lab = question.whom().get("--lab");
     }
 
     AuthorityClient(NodeSocket node) {

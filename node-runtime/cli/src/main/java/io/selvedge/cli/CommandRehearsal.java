@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.host.Question;
 import io.selvedge.socket.LineServer;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -42,10 +43,13 @@ final class CommandRehearsal {
 
     private static void play(String line) {
         var arguments = line.split(" ");
+        var nobody = new PrintWriter(Writer.nullWriter());
+        var question = Question.of(arguments);
+        var answer = question == null ? null : Selvedge.answer(question);
         int code =
-                Selvedge.commandLine(arguments)
-                        .setOut(new PrintWriter(Writer.nullWriter()))
-                        .execute(arguments);
+                question == null || answer == null
+                        ? Selvedge.commandLine(arguments).setOut(nobody).execute(arguments)
+                        : question.print(answer, nobody, nobody, Selvedge::commandLine);
         if (code > 1) {
             throw new IllegalStateException("'%s' ended with %d".formatted(line, code));
         }

@@ -6,7 +6,9 @@ import io.selvedge.command.CommandException;
 import io.selvedge.command.ExitCode;
 import io.selvedge.command.OutputOption;
 import io.selvedge.command.Shown;
+import io.selvedge.host.Question;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -28,7 +30,10 @@ abstract class MomentCommand implements Callable<Integer> {
     private final String path;
     private final String things;
 
-    @Spec private CommandSpec spec = CommandSpec.create();
+    @SuppressWarnings("NullAway.Init") // making one would start picocli
+    @Spec
+    private CommandSpec spec;
+
     @Mixin private AuthorityClient authority = new AuthorityClient();
 
     @Option(
@@ -102,8 +107,19 @@ abstract class MomentCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        return print(spec.commandLine().getOut()).code();
+    }
+
+    /** What it would do, had picocli read that question. */
+    final Question.Answer answer(Question question) {
+        authority = new AuthorityClient(question);
+        output = OutputOption.of(question.json());
+        return this::print;
+    }
+
+    ExitCode print(PrintWriter out) throws IOException {
         var answer = answer();
-        output.print(spec.commandLine().getOut(), () -> page(answer), answer::fields);
-        return ExitCode.DONE.code();
+        output.print(out, () -> page(answer), answer::fields);
+        return ExitCode.DONE;
     }
 }

@@ -10,6 +10,7 @@ import io.selvedge.host.NamedCommands;
 import io.selvedge.host.NodeMain;
 import io.selvedge.host.PingCommand;
 import io.selvedge.host.QueriesCommand;
+import io.selvedge.host.Question;
 import io.selvedge.host.ResolveCommand;
 import io.selvedge.host.ServiceCommand;
 import io.selvedge.host.WhyNotCommand;
@@ -17,6 +18,7 @@ import io.selvedge.lab.LabCommand;
 import io.selvedge.lab.demo.DemoCommand;
 import io.selvedge.sim.SimulateCommand;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 
 /** The command {@code selvedge} of a checkout: what the host of a node has, and the rest. */
@@ -63,7 +65,13 @@ public final class Selvedge {
     private Selvedge() {}
 
     public static void main(String[] args) {
-        NodeMain.run(args, Selvedge::commandLine);
+        NodeMain.run(args, Selvedge::commandLine, Selvedge::answer);
+    }
+
+    static Question.@Nullable Answer answer(Question question) {
+        return question.command().equals("status")
+                ? new StatusCommand().answer(question)
+                : NodeMain.answer(question, new AuthorityClient(question));
     }
 
     static CommandLine commandLine(String... args) {

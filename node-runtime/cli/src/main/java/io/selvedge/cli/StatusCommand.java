@@ -2,9 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.command.ExitCode;
 import io.selvedge.command.Shown;
 import io.selvedge.command.Table;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
@@ -27,9 +29,9 @@ final class StatusCommand extends MomentCommand {
 
     /** Nodes are asked while the authority looks up what it knows. */
     @Override
-    public Integer call() throws IOException {
+    ExitCode print(PrintWriter out) throws IOException {
         asked = health();
-        return super.call();
+        return super.print(out);
     }
 
     @Override

@@ -22,6 +22,13 @@ public final class OutputOption {
             description = "text or json (default: ${DEFAULT-VALUE}); see docs/commands.md.")
     private Format format = Format.text;
 
+    /** As if it had been typed. */
+    public static OutputOption of(boolean json) {
+        var option = new OutputOption();
+        option.format = json ? Format.json : Format.text;
+        return option;
+    }
+
     public boolean isJson() {
         return format == Format.json;
     }

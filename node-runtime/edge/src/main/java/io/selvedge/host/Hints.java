@@ -64,11 +64,19 @@ final class Hints extends StringWriter {
         }
         if (!whom.isEmpty()) {
             var root = call.commandSpec().commandLine();
-            root.setErr(new PrintWriter(new Hints(root.getErr(), whom, commands), true));
+            root.setErr(completing(root.getErr(), whom, commands));
             if (!document) {
-                root.setOut(new PrintWriter(new Hints(root.getOut(), whom, commands), true));
+                root.setOut(completing(root.getOut(), whom, commands));
             }
         }
+    }
+
+    /**
+     * @param whom values by the names of their options
+     */
+    static PrintWriter completing(
+            PrintWriter to, Map<String, String> whom, Function<String, CommandLine> commands) {
+        return whom.isEmpty() ? to : new PrintWriter(new Hints(to, whom, commands), true);
     }
 
     @Override

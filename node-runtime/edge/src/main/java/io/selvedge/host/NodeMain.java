@@ -4,14 +4,19 @@ package io.selvedge.host;
 
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.command.CommandGroup;
+import io.selvedge.command.FabricApi;
 import java.io.IOException;
+import java.io.PrintStream;
+import java.io.PrintWriter;
 import java.net.StandardProtocolFamily;
 import java.nio.channels.SocketChannel;
+import java.nio.charset.Charset;
 import java.nio.file.Path;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
@@ -43,25 +48,58 @@ public final class NodeMain extends CommandGroup {
                     "version",
                     "train");
 
-    /** Those that somebody waits for, and that only ask a node. */
-    private static final Set<String> ASKING = Set.of("status", "explain", "why-not");
-
     public static void main(String[] args) {
-        run(args, words -> commandLine(NamedCommands.NONE, words));
+        run(args, words -> commandLine(NamedCommands.NONE, words), NodeMain::answer);
     }
 
-    /** Runs a command and ends the process with its code; a node needs no command line for that. */
-    public static void run(String[] args, Function<String[], CommandLine> commands) {
+    /** Null where the host of a node has no such command, or no such option. */
+    private static Question.@Nullable Answer answer(Question question) {
+        return question.whom().containsKey("--lab")
+                ? null
+                : answer(question, new NodeSocket(question));
+    }
+
+    /** To what any node can be asked; null for other questions. */
+    public static Question.@Nullable Answer answer(Question question, FabricApi api) {
+        return switch (question.command()) {
+            case "explain" -> new ExplainCommand(api).answer(question);
+            case "why-not" -> new WhyNotCommand(api).answer(question);
+            default -> null;
+        };
+    }
+
+    /**
+     * Runs a command and ends the process with its code; a node needs no command line for that, nor
+     * does a question that has an answer.
+     */
+    public static void run(
+            String[] args,
+            Function<String[], CommandLine> commands,
+            Function<Question, Question.@Nullable Answer> answers) {
         if (args.length > 0
                 && args[0].equals("node")
                 && System.getProperty("selvedge.log") == null) {
             System.setProperty("selvedge.log", "INFO");
         }
-        if (args.length > 0 && ASKING.contains(args[0])) {
+        var question = Question.of(args);
+        var answer = question == null ? null : answers.apply(question);
+        if (question != null && answer != null) {
             Thread.ofPlatform().daemon().start(NodeMain::prepareToAsk);
+            end(
+                    question.print(
+                            answer,
+                            writer(System.out),
+                            writer(System.err),
+                            name -> commands.apply(new String[] {name})));
+        } else if (args.length == 3 && args[0].equals("node") && args[1].equals("--config")) {
+            end(RunNodeCommand.run(Path.of(args[2])));
+        } else {
+            end(commands.apply(args).execute(args));
         }
-        boolean node = args.length == 3 && args[0].equals("node") && args[1].equals("--config");
-        end(node ? RunNodeCommand.run(Path.of(args[2])) : commands.apply(args).execute(args));
+    }
+
+    private static PrintWriter writer(PrintStream to) {
+        return new PrintWriter(to, true, Charset.defaultCharset());
     }
 
     /**
@@ -123,8 +161,8 @@ public final class NodeMain extends CommandGroup {
     }
 
     /**
-     * The first socket, virtual thread and JSON take as long as picocli's start: so both run side
-     * by side.
+     * The first socket, virtual thread and JSON take long: so they begin while the question finds
+     * its node.
      */
     private static void prepareToAsk() {
         try {

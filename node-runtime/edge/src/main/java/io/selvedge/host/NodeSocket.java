@@ -22,6 +22,7 @@ import picocli.CommandLine.Option;
 /** Asks the node of this machine over its socket. */
 public final class NodeSocket implements FabricApi {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final String SOCKET = "SELVEDGE_SOCKET";
 
     @Option(
             names = "--config",
@@ -34,7 +35,7 @@ public final class NodeSocket implements FabricApi {
     @Option(
             names = "--socket",
             paramLabel = "FILE",
-            defaultValue = "${env:SELVEDGE_SOCKET}",
+            defaultValue = "${env:" + SOCKET + "}",
             description = "The same by node.sock in its data-dir (or set SELVEDGE_SOCKET).")
     private @Nullable Path socket;
 
@@ -42,6 +43,17 @@ public final class NodeSocket implements FabricApi {
 
     public NodeSocket() {
         this(NodeSettings.INSTALLED);
+    }
+
+    /** The one that a question names. */
+    public NodeSocket(Question question) {
+        this();
+        config = path(question.whom().get("--config"));
+        socket = path(question.whom().getOrDefault("--socket", System.getenv(SOCKET)));
+    }
+
+    private static @Nullable Path path(@Nullable String text) {
+        return text == null ? null : Path.of(text);
     }
 
     /**

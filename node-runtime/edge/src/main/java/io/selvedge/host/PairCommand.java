@@ -7,6 +7,7 @@ import io.selvedge.command.FabricApi;
 import io.selvedge.command.OutputOption;
 import io.selvedge.command.Shown;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.util.LinkedHashMap;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Mixin;
@@ -16,7 +17,10 @@ import picocli.CommandLine.Spec;
 
 /** A command that tells how packets of one node's pods fare on their way to another's. */
 abstract class PairCommand implements Callable<Integer> {
-    @Spec private CommandSpec spec = CommandSpec.create();
+    @SuppressWarnings("NullAway.Init") // making one would start picocli
+    @Spec
+    private CommandSpec spec;
+
     @Mixin private final FabricApi api;
 
     @Parameters(
@@ -39,12 +43,24 @@ abstract class PairCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        return print(spec.commandLine().getOut()).code();
+    }
+
+    /** What it would do, had picocli read that question. */
+    final Question.Answer answer(Question question) {
+        from = question.nodes().getFirst();
+        to = question.nodes().getLast();
+        output = OutputOption.of(question.json());
+        return this::print;
+    }
+
+    private ExitCode print(PrintWriter out) throws IOException {
         var ends = new LinkedHashMap<String, String>();
         ends.put("from", from);
         ends.put("to", to);
         var answer = new Shown(api.ask("explain", ends));
-        output.print(spec.commandLine().getOut(), () -> text(named(answer)), answer::fields);
-        return code(answer).code();
+        output.print(out, () -> text(named(answer)), answer::fields);
+        return code(answer);
     }
 
     /** Where an end is silent nobody knows that all is well. */
