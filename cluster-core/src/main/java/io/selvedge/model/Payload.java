@@ -212,6 +212,11 @@ public sealed interface Payload
             return roles.contains(Role.CLOUD) || (isConnector() && !roles.contains(Role.AGENT));
         }
 
+        /** Whether it speaks for many, and so may say more than one node has to. */
+        public boolean isHub() {
+            return hasAuthority() || isConnector();
+        }
+
         /** Whether it is an edge that relays within its Communities when no connector is left. */
         public boolean isRelay() {
             return isEdge() && roles.contains(Role.RELAY);

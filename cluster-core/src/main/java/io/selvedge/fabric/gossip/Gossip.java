@@ -78,10 +78,19 @@ public final class Gossip {
      * All nodes that can be reached now.
      *
      * @param site the site of this node
+     * @param agent whether this node is a cloud agent, which keeps all scopes and is no hub
      */
-    public record Neighbours(String site, SortedMap<Subject, Nearness> live) implements Input {}
+    public record Neighbours(String site, boolean agent, SortedMap<Subject, Nearness> live)
+            implements Input {
+        /** Of an edge, or a hub. */
+        public Neighbours(String site, SortedMap<Subject, Nearness> live) {
+            this(site, false, live);
+        }
+    }
 
-    /** The site of a node, and whether it is a hub: one that keeps all scopes. */
+    /**
+     * The site of a node, and whether it is a hub: a connector, or one that holds the authority.
+     */
     public record Nearness(String site, boolean hub) {}
 
     /** The scopes to keep from now on. */
@@ -210,10 +219,8 @@ public final class Gossip {
             case Overheard(var about, var told) ->
                     told.forEach(bytes -> take(bytes, about, null, turn));
             case Published(var published) -> publish(published, turn);
-            case Neighbours(var site, var live) ->
-                    neighbourhood
-                            .meet(site, live, turn)
-                            .forEach(met -> antiEntropy.summarise(met, turn));
+            case Neighbours near ->
+                    neighbourhood.meet(near, turn).forEach(met -> antiEntropy.summarise(met, turn));
             case Subscribed(var wanted) -> subscribe(wanted, turn);
             case Quoted(var quoted) -> {
                 quotas.become(quoted);

@@ -28,8 +28,8 @@ public record GossipSettings(
         int pushPerSite,
         int refusedMax) {
     /**
-     * Datagrams that an edge sends to a hub: in the long run, and to catch up. A hub has thousands
-     * of edges, and takes more for a flood.
+     * Datagrams that an edge or a cloud agent sends to a hub: in the long run, and to catch up. A
+     * hub has thousands of edges, and takes more for a flood.
      */
     public static final int TO_HUB_PER_SECOND = 16;
 

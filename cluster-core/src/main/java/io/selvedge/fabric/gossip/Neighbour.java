@@ -60,7 +60,8 @@ final class Neighbour {
     }
 
     /**
-     * @param toHub the datagrams that an edge may still send it; null where nothing counts them
+     * @param toHub the datagrams that an edge or a cloud agent may still send it; null where
+     *     nothing counts them
      */
     Neighbour(
             Subject id,
@@ -203,9 +204,9 @@ final class Neighbour {
     }
 
     /** Notes a datagram that it is sent. */
-    void spend(int bytes, boolean byEdge) {
+    void spend(int bytes, boolean counted) {
         allowance.take(bytes);
-        if (byEdge && toHub != null) {
+        if (counted && toHub != null) {
             toHub.take(1);
         }
     }

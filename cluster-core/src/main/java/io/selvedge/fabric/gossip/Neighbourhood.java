@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.fabric.gossip;
 
-import io.selvedge.fabric.gossip.Gossip.Nearness;
 import io.selvedge.fabric.gossip.Gossip.Send;
 import io.selvedge.fabric.index.RecordSet;
 import io.selvedge.fabric.index.ScopeIndex;
@@ -23,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.SequencedSet;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -55,6 +53,7 @@ final class Neighbourhood {
     private Function<Subject, Clearance> clearances = _ -> Clearance.ALL;
     private long clearancesTold;
     private String site = "";
+    private boolean agent;
     private long newsIn;
     private long lastRevision = -1;
 
@@ -78,8 +77,10 @@ final class Neighbourhood {
     }
 
     /** Takes in who can be reached now, and gives those who could not be before. */
-    List<Neighbour> meet(String ownSite, SortedMap<Subject, Nearness> live, GossipEffects turn) {
-        site = ownSite;
+    List<Neighbour> meet(Gossip.Neighbours near, GossipEffects turn) {
+        var live = near.live();
+        site = near.site();
+        agent = near.agent();
         newsIn = turn.tick;
         byId.keySet().retainAll(live.keySet());
         var met = new ArrayList<Neighbour>();
@@ -295,7 +296,7 @@ final class Neighbourhood {
 
     private void emit(Neighbour to, GossipMessage message, GossipEffects turn) {
         int bytes = GossipCodec.size(message) + SignedDatagram.OVERHEAD;
-        to.spend(Math.max(SignedDatagram.COST_MIN, bytes), !kept.all());
+        to.spend(Math.max(SignedDatagram.COST_MIN, bytes), agent || !kept.all());
         if (total != null) {
             total.take(bytes);
         }

@@ -18,7 +18,6 @@ import io.selvedge.fabric.service.ServiceReader;
 import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Payload;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
@@ -71,7 +70,7 @@ public final class FabricNode {
     private final TreeSet<Scope> changed = new TreeSet<>();
     private final List<FabricEffect> effects = new ArrayList<>();
     private final Recent<GossipMessage, Bytes> sealed = new Recent<>(SEALED_MAX);
-    private SortedMap<Subject, Gossip.Nearness> met = new TreeMap<>();
+    private Gossip.Neighbours met = new Gossip.Neighbours("", new TreeMap<>());
     private View view;
     private List<IpAddress> underlay = List.of();
     private boolean mayHaveMoved = true;
@@ -272,10 +271,11 @@ public final class FabricNode {
     private void meet(Instant now, RandomGenerator random) {
         var near = new TreeMap<Subject, Gossip.Nearness>();
         reached.forEach(peer -> near.put(peer, nearness(peer)));
-        if (!near.equals(met)) {
-            met = near;
-            var site = nearness(self.subject()).site();
-            gossip(new Gossip.Neighbours(site, new TreeMap<>(near)), now, random);
+        var own = view.grant(self.subject());
+        boolean agent = own != null && !own.payload().isEdge() && !own.payload().isHub();
+        if (!near.equals(met.live()) || agent != met.agent()) {
+            met = new Gossip.Neighbours(nearness(self.subject()).site(), agent, near);
+            gossip(met, now, random);
         }
     }
 
@@ -283,7 +283,7 @@ public final class FabricNode {
         var grant = view.grant(node);
         return grant == null
                 ? new Gossip.Nearness("", false)
-                : new Gossip.Nearness(grant.payload().site(), isHub(grant.payload()));
+                : new Gossip.Nearness(grant.payload().site(), grant.payload().isHub());
     }
 
     /** Says what it has to say of itself, when that may be news. */
@@ -417,11 +417,7 @@ public final class FabricNode {
         if (grant == null) {
             return null;
         }
-        return isHub(grant.payload()) ? Quota.CONNECTOR : Quota.NODE;
-    }
-
-    private static boolean isHub(Payload.NodeGrant node) {
-        return node.hasAuthority() || node.isConnector();
+        return grant.payload().isHub() ? Quota.CONNECTOR : Quota.NODE;
     }
 
     /** Dead, or to be taken later. */

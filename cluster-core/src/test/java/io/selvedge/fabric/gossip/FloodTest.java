@@ -24,6 +24,8 @@ import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -38,6 +40,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * flood} times it.
  */
 class FloodTest {
+    private static final Nearness HUB = new Nearness("s1", true);
+
     private static final int NODES = 10_000;
     private static final int TICKS = 10;
 
@@ -107,20 +111,34 @@ class FloodTest {
     @Test
     void anEdgeNeverSendsAHubWhatThatTakesForAFlood() {
         var edge = new Lone(Subscriptions.of(List.of(Lone.FABRIC)), GossipSettings.DEFAULT, 1);
+        edge.meetKeeper(1, HUB);
+
+        assertSendsNoFlood(edge);
+    }
+
+    @Test
+    void norDoesACloudAgent() {
+        var agent = new Lone(Subscriptions.ALL, GossipSettings.DEFAULT, 1);
+        agent.meetKeeper(1, HUB);
+        agent.on(new Gossip.Neighbours("s0", true, new TreeMap<>(Map.of(Lone.peer(1), HUB))));
+
+        assertSendsNoFlood(agent);
+    }
+
+    private static void assertSendsNoFlood(Lone node) {
         var large =
                 IntStream.range(0, 60)
                         .mapToObj(i -> Lone.record(1, "s" + i, 1, RecordType.ENDPOINT, 900))
                         .toList();
-        edge.on(new Gossip.Published(large));
-        edge.meetKeeper(1, new Nearness("s1", true));
+        node.on(new Gossip.Published(large));
         int seconds = 300;
 
         long sent = 0;
         for (int tick = 0; tick < 2 * seconds; tick++) {
             sent +=
                     Stream.of(
-                                    edge.tick(),
-                                    edge.receive(
+                                    node.tick(),
+                                    node.receive(
                                             Lone.peer(1),
                                             new Listing(Lone.FABRIC, null, null, List.of())))
                             .flatMap(List::stream)

@@ -199,7 +199,7 @@ record NodeParts(
         var brake = new FloodBrake(new Commands(List.of()));
         return input -> {
             if (input instanceof NodeInput.PathsSeen(var plan, var observed, _)) {
-                board.talkers().take().stream().filter(this::isEdge).forEach(brake::slow);
+                board.talkers().take().stream().filter(this::isNoHub).forEach(brake::slow);
                 brake.look(() -> observed.relayChildren(plan), System.nanoTime() / 1_000_000);
                 board.leave(new StatusBoard.Slowed(brake.slowed()));
             }
@@ -207,11 +207,11 @@ record NodeParts(
     }
 
     /** Hubs hold all records, and may have all to tell each other. */
-    private boolean isEdge(IpAddress address) {
+    private boolean isNoHub(IpAddress address) {
         var decided = board.decided();
         var node = decided == null ? null : decided.view().nodeAt(address);
         var grant = decided == null || node == null ? null : decided.view().grant(node);
-        return grant != null && grant.payload().isEdge();
+        return grant != null && !grant.payload().isHub();
     }
 
     @Override

@@ -11,7 +11,8 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * Finds who sends more datagrams, in the long run, than an honest edge sends to a hub. Thread-safe.
+ * Finds who sends more datagrams, in the long run, than an honest edge or cloud agent sends to a
+ * hub. Thread-safe.
  */
 public final class Talkers {
     /** Half as many again as an edge allows itself. */
