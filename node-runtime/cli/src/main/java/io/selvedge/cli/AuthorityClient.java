@@ -7,7 +7,7 @@ import io.selvedge.command.CommandException;
 import io.selvedge.command.ExitCode;
 import io.selvedge.command.FabricApi;
 import io.selvedge.host.NodeSocket;
-import io.selvedge.host.Question;
+import io.selvedge.host.PlainQuestion;
 import io.selvedge.lab.LabSession;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
@@ -60,7 +60,7 @@ final class AuthorityClient implements FabricApi {
     }
 
     /** Of whom a question names. */
-    AuthorityClient(Question question) {
+    AuthorityClient(PlainQuestion question) {
         this(new NodeSocket(question));
         lab = question.whom().get("--lab");
     }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.host.Question;
+import io.selvedge.host.PlainQuestion;
 import io.selvedge.socket.LineServer;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -44,7 +44,7 @@ final class CommandRehearsal {
     private static void play(String line) {
         var arguments = line.split(" ");
         var nobody = new PrintWriter(Writer.nullWriter());
-        var question = Question.of(arguments);
+        var question = PlainQuestion.of(arguments);
         var answer = question == null ? null : Selvedge.answer(question);
         int code =
                 question == null || answer == null

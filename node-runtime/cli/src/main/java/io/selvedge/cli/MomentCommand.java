@@ -6,7 +6,7 @@ import io.selvedge.command.CommandException;
 import io.selvedge.command.ExitCode;
 import io.selvedge.command.OutputOption;
 import io.selvedge.command.Shown;
-import io.selvedge.host.Question;
+import io.selvedge.host.PlainQuestion;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.HashMap;
@@ -111,7 +111,7 @@ abstract class MomentCommand implements Callable<Integer> {
     }
 
     /** What it would do, had picocli read that question. */
-    final Question.Answer answer(Question question) {
+    final PlainQuestion.Answer answer(PlainQuestion question) {
         authority = new AuthorityClient(question);
         output = OutputOption.of(question.json());
         return this::print;

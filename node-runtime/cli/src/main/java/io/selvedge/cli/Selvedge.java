@@ -9,8 +9,8 @@ import io.selvedge.host.ExplainCommand;
 import io.selvedge.host.NamedCommands;
 import io.selvedge.host.NodeMain;
 import io.selvedge.host.PingCommand;
+import io.selvedge.host.PlainQuestion;
 import io.selvedge.host.QueriesCommand;
-import io.selvedge.host.Question;
 import io.selvedge.host.ResolveCommand;
 import io.selvedge.host.ServiceCommand;
 import io.selvedge.host.WhyNotCommand;
@@ -68,7 +68,7 @@ public final class Selvedge {
         NodeMain.run(args, Selvedge::commandLine, Selvedge::answer);
     }
 
-    static Question.@Nullable Answer answer(Question question) {
+    static PlainQuestion.@Nullable Answer answer(PlainQuestion question) {
         return question.command().equals("status")
                 ? new StatusCommand().answer(question)
                 : NodeMain.answer(question, new AuthorityClient(question));

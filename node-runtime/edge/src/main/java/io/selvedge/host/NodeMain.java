@@ -53,14 +53,14 @@ public final class NodeMain extends CommandGroup {
     }
 
     /** Null where the host of a node has no such command, or no such option. */
-    private static Question.@Nullable Answer answer(Question question) {
+    private static PlainQuestion.@Nullable Answer answer(PlainQuestion question) {
         return question.whom().containsKey("--lab")
                 ? null
                 : answer(question, new NodeSocket(question));
     }
 
     /** To what any node can be asked; null for other questions. */
-    public static Question.@Nullable Answer answer(Question question, FabricApi api) {
+    public static PlainQuestion.@Nullable Answer answer(PlainQuestion question, FabricApi api) {
         return switch (question.command()) {
             case "explain" -> new ExplainCommand(api).answer(question);
             case "why-not" -> new WhyNotCommand(api).answer(question);
@@ -75,13 +75,13 @@ public final class NodeMain extends CommandGroup {
     public static void run(
             String[] args,
             Function<String[], CommandLine> commands,
-            Function<Question, Question.@Nullable Answer> answers) {
+            Function<PlainQuestion, PlainQuestion.@Nullable Answer> answers) {
         if (args.length > 0
                 && args[0].equals("node")
                 && System.getProperty("selvedge.log") == null) {
             System.setProperty("selvedge.log", "INFO");
         }
-        var question = Question.of(args);
+        var question = PlainQuestion.of(args);
         var answer = question == null ? null : answers.apply(question);
         if (question != null && answer != null) {
             Thread.ofPlatform().daemon().start(NodeMain::prepareToAsk);

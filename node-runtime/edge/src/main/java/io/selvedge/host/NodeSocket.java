@@ -46,7 +46,7 @@ public final class NodeSocket implements FabricApi {
     }
 
     /** The one that a question names. */
-    public NodeSocket(Question question) {
+    public NodeSocket(PlainQuestion question) {
         this();
         config = path(question.whom().get("--config"));
         socket = path(question.whom().getOrDefault("--socket", System.getenv(SOCKET)));

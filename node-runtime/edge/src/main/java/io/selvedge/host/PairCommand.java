@@ -47,7 +47,7 @@ abstract class PairCommand implements Callable<Integer> {
     }
 
     /** What it would do, had picocli read that question. */
-    final Question.Answer answer(Question question) {
+    final PlainQuestion.Answer answer(PlainQuestion question) {
         from = question.nodes().getFirst();
         to = question.nodes().getLast();
         output = OutputOption.of(question.json());

@@ -24,7 +24,8 @@ import picocli.CommandLine;
  * @param nodes as many as the command takes
  * @param whom values of the options that say who is asked, in the order of {@link #WHOM}
  */
-public record Question(String command, List<String> nodes, Map<String, String> whom, boolean json) {
+public record PlainQuestion(
+        String command, List<String> nodes, Map<String, String> whom, boolean json) {
     private static final Map<String, Integer> NODES =
             Map.of("status", 0, "explain", 2, "why-not", 2);
     private static final List<String> WHOM = List.of("--lab", "--config", "--socket");
@@ -37,7 +38,7 @@ public record Question(String command, List<String> nodes, Map<String, String> w
     }
 
     /** Null for all else. */
-    public static @Nullable Question of(String... args) {
+    public static @Nullable PlainQuestion of(String... args) {
         var wanted = args.length == 0 ? null : NODES.get(args[0]);
         if (wanted == null) {
             return null;
@@ -62,7 +63,7 @@ public record Question(String command, List<String> nodes, Map<String, String> w
             }
         }
         return options.isEmpty() && nodes.size() == wanted && FORMATS.contains(format)
-                ? new Question(
+                ? new PlainQuestion(
                         args[0],
                         List.copyOf(nodes),
                         Collections.unmodifiableMap(whom),

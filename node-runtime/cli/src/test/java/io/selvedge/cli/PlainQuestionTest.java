@@ -4,7 +4,7 @@ package io.selvedge.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.host.Question;
+import io.selvedge.host.PlainQuestion;
 import io.selvedge.socket.LineServer;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What is read without picocli ends as it does with it (R3). */
-class QuestionsTest {
+class PlainQuestionTest {
     private static final String BROKEN =
             """
             {"status":200,"body":{"at":"2026-01-01T00:00:00Z","from":"a","to":"b","subjects":["x/a","x/b"],\
@@ -51,7 +51,7 @@ class QuestionsTest {
             })
     void bothWaysAskPrintAndEndAlike(String typed) throws IOException {
         var words = words(typed);
-        var question = Objects.requireNonNull(Question.of(words));
+        var question = Objects.requireNonNull(PlainQuestion.of(words));
         for (var answer : List.of(BROKEN, REFUSED)) {
             var plainly =
                     ending(
@@ -102,7 +102,7 @@ class QuestionsTest {
                 "status --api https://a --enrolment b"
             })
     void allElseIsLeftToPicocli(String typed) {
-        assertThat(Question.of(words(typed))).isNull();
+        assertThat(PlainQuestion.of(words(typed))).isNull();
     }
 
     @Test
