@@ -36,6 +36,7 @@ final class AuthorityClient implements FabricApi {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     @Mixin private final NodeSocket node;
+    private final String usualLab;
 
     @Option(
             names = "--api",
@@ -56,17 +57,21 @@ final class AuthorityClient implements FabricApi {
     private @Nullable String lab;
 
     AuthorityClient() {
-        this(new NodeSocket());
+        this(new NodeSocket(), LabSession.DEFAULT);
     }
 
     /** Of whom a question names. */
     AuthorityClient(PlainQuestion question) {
-        this(new NodeSocket(question));
+        this(new NodeSocket(question), LabSession.DEFAULT);
         lab = question.whom().get("--lab");
     }
 
-    AuthorityClient(NodeSocket node) {
+    /**
+     * @param usualLab asked when it is up, nobody is named and no node is installed
+     */
+    AuthorityClient(NodeSocket node, String usualLab) {
         this.node = node;
+        this.usualLab = usualLab;
     }
 
     @Override
@@ -101,7 +106,7 @@ final class AuthorityClient implements FabricApi {
 
     /** A node of a lab speaks for itself, also while it is cut off. */
     private Path socket(@Nullable String of) {
-        var name = lab != null || node.path().isPresent() ? lab : LabSession.DEFAULT;
+        var name = lab != null || node.path().isPresent() ? lab : usualLab;
         return name == null || of == null
                 ? socket()
                 : LabSession.socket(name, of).orElseGet(this::socket);
@@ -113,8 +118,8 @@ final class AuthorityClient implements FabricApi {
         }
         return node.path()
                 .or(() ->
-                        LabSession.isUp(LabSession.DEFAULT)
-                                ? Optional.of(LabSession.authoritySocket(LabSession.DEFAULT))
+                        LabSession.isUp(usualLab)
+                                ? Optional.of(LabSession.authoritySocket(usualLab))
                                 : Optional.empty())
                 .orElseThrow(() ->
                         new CommandException(

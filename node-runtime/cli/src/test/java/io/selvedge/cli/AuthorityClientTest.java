@@ -3,10 +3,15 @@
 package io.selvedge.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchException;
 
+import io.selvedge.command.ExitCode;
+import io.selvedge.command.Failure;
 import io.selvedge.host.NodeSocket;
 import io.selvedge.socket.LineServer;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -36,6 +41,15 @@ class AuthorityClientTest {
         }
     }
 
+    @Test
+    void nobodyToAskIsSaid() {
+        var said = new StringWriter();
+        var failure = catchException(() -> asked(folder.resolve("none")));
+
+        assertThat(Failure.print(failure, new PrintWriter(said))).isEqualTo(ExitCode.USAGE.code());
+        assertThat(said.toString()).contains("--config").hasLineCount(1);
+    }
+
     private Path node(String name) throws IOException {
         var data = Files.createDirectory(folder.resolve(name));
         return Files.writeString(
@@ -50,7 +64,7 @@ class AuthorityClientTest {
     }
 
     private static @Nullable Object asked(Path installed, String... args) throws IOException {
-        var client = new AuthorityClient(new NodeSocket(installed));
+        var client = new AuthorityClient(new NodeSocket(installed), "never-up");
         new CommandLine(new Asking(client)).parseArgs(args);
         return client.get("/v1/status", Map.of()).get("node");
     }

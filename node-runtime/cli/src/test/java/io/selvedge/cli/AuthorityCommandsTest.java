@@ -159,10 +159,7 @@ class AuthorityCommandsTest {
     }
 
     @Test
-    void nobodyToAskIsSaid() {
-        assertThat(execute("status")).isEqualTo(ExitCode.USAGE.code());
-        assertThat(err.toString()).contains("--config").hasLineCount(1);
-        err.getBuffer().setLength(0);
+    void aNodeThatDoesNotAnswerIsSaid() {
         assertThat(execute("status", "--socket", folder.resolve("none").toString()))
                 .isEqualTo(ExitCode.UNREACHABLE.code());
         assertThat(err.toString()).contains("is the node running").hasLineCount(1);
