@@ -64,7 +64,7 @@ class AuthorityClientTest {
     }
 
     private static @Nullable Object asked(Path installed, String... args) throws IOException {
-        var client = new AuthorityClient(new NodeSocket(installed), "never-up");
+        var client = new AuthorityClient(new NodeSocket(installed), "neverup");
         new CommandLine(new Asking(client)).parseArgs(args);
         return client.get("/v1/status", Map.of()).get("node");
     }
