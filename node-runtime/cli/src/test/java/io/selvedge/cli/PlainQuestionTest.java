@@ -106,6 +106,13 @@ class PlainQuestionTest {
     }
 
     @Test
+    void soIsAPathThatCannotBeOne() {
+        var question = Objects.requireNonNull(PlainQuestion.of("status", "--config", "a\0b"));
+
+        assertThat(question.answer(Selvedge::answer)).isNull();
+    }
+
+    @Test
     void aQuestionStartsNoParser() throws Exception {
         try (var _ = LineServer.open(socket(), LineServer.Answers.of(_ -> BROKEN))) {
             var command =

@@ -82,7 +82,7 @@ public final class NodeMain extends CommandGroup {
             System.setProperty("selvedge.log", "INFO");
         }
         var question = PlainQuestion.of(args);
-        var answer = question == null ? null : answers.apply(question);
+        var answer = question == null ? null : question.answer(answers);
         if (question != null && answer != null) {
             Thread.ofPlatform().daemon().start(NodeMain::prepareToAsk);
             end(

@@ -6,6 +6,7 @@ import io.selvedge.command.ExitCode;
 import io.selvedge.command.Failure;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.InvalidPathException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -74,6 +75,15 @@ public record PlainQuestion(
     /** To picocli, an {@code @} begins the name of a file with more arguments. */
     private static boolean isWord(String argument) {
         return !argument.isEmpty() && !argument.startsWith("-") && !argument.startsWith("@");
+    }
+
+    /** Null where there is none, also for a path that cannot be one: picocli names its option. */
+    public @Nullable Answer answer(Function<PlainQuestion, @Nullable Answer> answers) {
+        try {
+            return answers.apply(this);
+        } catch (InvalidPathException _) {
+            return null;
+        }
     }
 
     /**
