@@ -2,10 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.report;
 
+import io.selvedge.fabric.gossip.GossipSettings;
+import io.selvedge.fabric.gossip.TokenBucket;
 import io.selvedge.wire.ReportMessage;
 import io.selvedge.wire.ReportMessage.Batch;
 import io.selvedge.wire.ReportMessage.FromNode;
 import io.selvedge.wire.ReportMessageCodec;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -14,8 +17,8 @@ import java.util.List;
 
 /**
  * What of an outbox is on its way: a window of batches, all of them sent again when nothing is
- * acknowledged for a while, which doubles each time. Times are milliseconds of a clock that never
- * jumps.
+ * acknowledged for a while, which doubles each time. However fast they are acknowledged, they are
+ * never as many as a hub takes for a flood. Times are milliseconds of a clock that never jumps.
  */
 final class Delivery {
     private final OutboxSettings settings;
@@ -23,6 +26,10 @@ final class Delivery {
     /** The last number of each batch that is on its way. */
     private final Deque<Long> flights = new ArrayDeque<>();
 
+    private final TokenBucket lasting;
+    private final TokenBucket peak =
+            new TokenBucket(
+                    GossipSettings.TO_HUB_PEAK, GossipSettings.TO_HUB_PEAK / 2, Instant.EPOCH);
     private long sentUpTo;
     private long wait;
     private long patientUntil = Long.MIN_VALUE;
@@ -30,6 +37,11 @@ final class Delivery {
 
     Delivery(OutboxSettings settings) {
         this.settings = settings;
+        this.lasting =
+                new TokenBucket(
+                        OutboxSettings.BATCHES_PER_SECOND,
+                        GossipSettings.TO_HUB_AT_ONCE,
+                        Instant.EPOCH);
         this.wait = settings.resendMin().toMillis();
     }
 
@@ -67,11 +79,14 @@ final class Delivery {
         if (flights.isEmpty()) {
             patientUntil = millis + wait;
         }
+        var now = Instant.ofEpochMilli(millis);
+        long allowed = Math.min(lasting.left(now), peak.left(now));
+        long window = Math.min(settings.window(), flights.size() + allowed);
         var batches = new ArrayList<FromNode>();
         var row = new ArrayList<StoredReport>();
         int size = 0;
         for (var each : kept) {
-            if (flights.size() == settings.window() || each.last() > written) {
+            if (flights.size() == window || each.last() > written) {
                 break;
             }
             if (each.first() <= sentUpTo) {
@@ -86,7 +101,7 @@ final class Delivery {
             row.add(each);
             size += more;
         }
-        if (!row.isEmpty() && flights.size() < settings.window()) {
+        if (!row.isEmpty() && flights.size() < window) {
             batches.add(batch(kept, epoch, row));
         }
         return batches;
@@ -101,6 +116,8 @@ final class Delivery {
     private Batch batch(Collection<StoredReport> kept, long epoch, List<StoredReport> row) {
         sentUpTo = row.getLast().last();
         flights.add(sentUpTo);
+        lasting.take(1);
+        peak.take(1);
         return new Batch(
                 epoch,
                 kept.iterator().next().first(),

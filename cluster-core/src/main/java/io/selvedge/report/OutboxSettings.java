@@ -15,6 +15,9 @@ import java.time.Duration;
  */
 public record OutboxSettings(
         long bytesMax, int datagram, int window, Duration resendMin, Duration resendMax) {
+    /** In the long run: the default window, twice. */
+    public static final int BATCHES_PER_SECOND = 32;
+
     public static final OutboxSettings DEFAULT =
             new OutboxSettings(1 << 20, 1_090, 16, Duration.ofMillis(500), Duration.ofSeconds(15));
 

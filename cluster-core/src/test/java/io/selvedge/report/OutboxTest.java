@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.report;
 
+import static io.selvedge.fabric.gossip.GossipSettings.TO_HUB_AT_ONCE;
+import static io.selvedge.fabric.gossip.GossipSettings.TO_HUB_PEAK;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Cause;
@@ -90,6 +92,28 @@ class OutboxTest {
         assertThat(batches(outbox.due(20)))
                 .singleElement()
                 .satisfies(next -> assertThat(next.base()).isEqualTo(upTo + 1));
+    }
+
+    @Test
+    void anOutboxThatIsAcknowledgedAtOnceIsNoFlood() {
+        joined();
+        int sent = 0;
+        int added = 0;
+        for (long millis = 1; millis <= 60_000; millis += 2) {
+            if (outbox.status().depth() == 0) {
+                outbox.add(decision(++added), NOW);
+                outbox.written();
+            }
+            for (var batch : batches(outbox.due(millis))) {
+                ack(1, batch.first(), millis);
+                sent++;
+            }
+            assertThat(sent).isLessThanOrEqualTo((int) (millis + 510) * TO_HUB_PEAK / 1_000);
+        }
+
+        int allowed = TO_HUB_AT_ONCE + 60 * OutboxSettings.BATCHES_PER_SECOND;
+        assertThat(sent).isBetween(allowed - 2, allowed + 1);
+        assertThat(outbox.silences()).isZero();
     }
 
     @Test

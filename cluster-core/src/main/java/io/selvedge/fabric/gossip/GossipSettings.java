@@ -35,6 +35,9 @@ public record GossipSettings(
 
     public static final int TO_HUB_AT_ONCE = 2_048;
 
+    /** A second, while it catches up: what the default budget holds of the smallest. */
+    public static final int TO_HUB_PEAK = 128;
+
     public static final GossipSettings DEFAULT =
             new GossipSettings(
                     Duration.ofMillis(500),

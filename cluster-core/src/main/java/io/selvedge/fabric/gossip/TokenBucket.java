@@ -30,6 +30,11 @@ public final class TokenBucket {
         return milliTokens <= 0;
     }
 
+    /** How many times one may be taken before it is empty. */
+    public long left(Instant now) {
+        return isEmpty(now) ? 0 : Math.ceilDiv(milliTokens, MILLIS);
+    }
+
     public void take(long tokens) {
         milliTokens -= tokens * MILLIS;
     }
