@@ -51,6 +51,7 @@ final class EagerPush {
         var covering =
                 neighbourhood.all().stream()
                         .filter(each -> each != from && neighbourhood.hears(each, index))
+                        .filter(each -> urgent || !neighbourhood.isEcho(from, each))
                         .toList();
         var told =
                 FanOut.of(settings, urgent, kept.all(), neighbourhood.site())

@@ -76,6 +76,14 @@ final class Neighbourhood {
         return site;
     }
 
+    /**
+     * Whether passing on would be an echo: hubs tell each other, and a cloud agent may send them
+     * too little to repeat all that it hears.
+     */
+    boolean isEcho(@Nullable Neighbour from, Neighbour to) {
+        return agent && from != null && from.nearness().hub() && to.nearness().hub();
+    }
+
     /** Takes in who can be reached now, and gives those who could not be before. */
     List<Neighbour> meet(Gossip.Neighbours near, GossipEffects turn) {
         var live = near.live();

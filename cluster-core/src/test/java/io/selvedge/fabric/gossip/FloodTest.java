@@ -125,6 +125,29 @@ class FloodTest {
         assertSendsNoFlood(agent);
     }
 
+    @Test
+    void aCloudAgentRepeatsNothingButRevocationsFromOneHubToAnother() {
+        var agent = new Lone(Subscriptions.ALL, GossipSettings.DEFAULT, 1);
+        agent.meetKeeper(1, HUB);
+        agent.meetKeeper(2, HUB);
+        var hubs = new TreeMap<>(Map.of(Lone.peer(1), HUB, Lone.peer(2), HUB));
+        agent.on(new Gossip.Neighbours("s0", true, hubs));
+        var news = Lone.record(1, 1);
+        var revocation = Lone.record(1, "gone", 1, RecordType.REVOCATION, 100);
+
+        assertThat(Lone.receiversOf(news, agent.push(Lone.peer(1), news))).isEmpty();
+        assertThat(Lone.receiversOf(revocation, agent.push(Lone.peer(1), revocation)))
+                .containsExactly(Lone.peer(2));
+    }
+
+    @Test
+    void aNeighboursBudgetHoldsThePeakThatAHubAllows() {
+        var settings = GossipSettings.DEFAULT;
+
+        assertThat(settings.budgetBytes() * 1_000L / settings.tick().toMillis())
+                .isEqualTo((long) GossipSettings.TO_HUB_PEAK * SignedDatagram.COST_MIN);
+    }
+
     private static void assertSendsNoFlood(Lone node) {
         var large =
                 IntStream.range(0, 60)
