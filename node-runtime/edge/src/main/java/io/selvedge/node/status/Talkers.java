@@ -6,30 +6,43 @@ import io.selvedge.fabric.gossip.GossipSettings;
 import io.selvedge.fabric.gossip.SignedDatagram;
 import io.selvedge.fabric.node.SenderRates;
 import io.selvedge.model.IpAddress;
+import io.selvedge.report.OutboxSettings;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.Set;
 
 /**
- * Finds who sends more datagrams, in the long run, than an honest edge or cloud agent sends to a
- * hub. Thread-safe.
+ * Finds who sends more datagrams, for some seconds or in the long run, than an honest edge or cloud
+ * agent sends to a hub. Thread-safe.
  */
 public final class Talkers {
     /** Half as many again as an edge allows itself. */
     static final int GOSSIP_PER_SECOND = GossipSettings.TO_HUB_PER_SECOND * 3 / 2;
 
-    /** An outbox that is not acknowledged repeats its window twice a second. */
-    static final int REPORTS_PER_SECOND = 40;
+    static final int REPORTS_PER_SECOND = OutboxSettings.BATCHES_PER_SECOND * 5 / 4;
 
     static final int AT_ONCE = GossipSettings.TO_HUB_AT_ONCE * 5 / 4;
 
-    private final SenderRates<IpAddress> gossip = rates(GOSSIP_PER_SECOND);
-    private final SenderRates<IpAddress> reports = rates(REPORTS_PER_SECOND);
+    /** So many cost a connector a tenth of a processor. */
+    static final int PEAK = GossipSettings.TO_HUB_PEAK * 9 / 8;
+
+    /** For so long datagrams may be held up on their way, and then come all at once. */
+    static final int LATE_SECONDS = 3;
+
+    private final Door gossip = new Door(GOSSIP_PER_SECOND);
+    private final Door reports = new Door(REPORTS_PER_SECOND);
     private final Set<IpAddress> beyond = new HashSet<>();
 
-    private static SenderRates<IpAddress> rates(long perSecond) {
-        return new SenderRates<>(
-                perSecond * SignedDatagram.COST_MIN, (long) AT_ONCE * SignedDatagram.COST_MIN);
+    private record Door(SenderRates<IpAddress> lasting, SenderRates<IpAddress> peak) {
+
+        Door(int perSecond) {
+            this(rates(perSecond, AT_ONCE), rates(PEAK, LATE_SECONDS * PEAK));
+        }
+
+        private static SenderRates<IpAddress> rates(long perSecond, long atOnce) {
+            return new SenderRates<>(
+                    perSecond * SignedDatagram.COST_MIN, atOnce * SignedDatagram.COST_MIN);
+        }
     }
 
     public void gossiped(IpAddress from, Instant now) {
@@ -40,8 +53,8 @@ public final class Talkers {
         count(reports, from, now);
     }
 
-    private synchronized void count(SenderRates<IpAddress> rates, IpAddress from, Instant now) {
-        if (!rates.take(from, 0, now)) {
+    private synchronized void count(Door door, IpAddress from, Instant now) {
+        if (!door.lasting().take(from, 0, now) || !door.peak().take(from, 0, now)) {
             beyond.add(from);
         }
     }

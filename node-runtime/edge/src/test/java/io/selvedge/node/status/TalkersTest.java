@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.status;
 
+import static io.selvedge.fabric.gossip.GossipSettings.TO_HUB_PEAK;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.fabric.gossip.GossipSettings;
@@ -16,20 +17,23 @@ class TalkersTest {
     private static final IpAddress EDGE = IpAddress.parse("100.64.0.11");
 
     private final Talkers talkers = new Talkers();
+    private Instant now = Instant.EPOCH;
 
     @Test
     void anEdgeThatSendsAllItMayIsNoFlood() {
-        IntStream.range(0, GossipSettings.TO_HUB_AT_ONCE)
+        IntStream.range(0, Talkers.LATE_SECONDS * TO_HUB_PEAK)
                 .forEach(_ -> talkers.gossiped(EDGE, Instant.EPOCH));
+        send(TO_HUB_PEAK, GossipSettings.TO_HUB_AT_ONCE / TO_HUB_PEAK - 1, talkers::gossiped);
         send(GossipSettings.TO_HUB_PER_SECOND, 3_600, talkers::gossiped);
-        send(2 * OutboxSettings.DEFAULT.window(), 3_600, talkers::reported);
+        send(TO_HUB_PEAK, GossipSettings.TO_HUB_AT_ONCE / TO_HUB_PEAK, talkers::reported);
+        send(OutboxSettings.BATCHES_PER_SECOND, 3_600, talkers::reported);
 
         assertThat(talkers.take()).isEmpty();
     }
 
     @Test
     void whoStaysBelowTheKernelsLimitIsFoundToo() {
-        send(300, 10, talkers::gossiped);
+        send(300, 3, talkers::gossiped);
         assertThat(talkers.take()).containsExactly(EDGE);
         assertThat(talkers.take()).isEmpty();
 
@@ -37,9 +41,10 @@ class TalkersTest {
         assertThat(talkers.take()).containsExactly(EDGE);
     }
 
-    private static void send(int perSecond, int seconds, BiConsumer<IpAddress, Instant> door) {
+    private void send(int perSecond, int seconds, BiConsumer<IpAddress, Instant> door) {
         for (long i = 0; i < (long) perSecond * seconds; i++) {
-            door.accept(EDGE, Instant.ofEpochMilli(i * 1_000 / perSecond));
+            door.accept(EDGE, now.plusMillis(i * 1_000 / perSecond));
         }
+        now = now.plusSeconds(seconds);
     }
 }
