@@ -43,7 +43,6 @@ public record LineClient(Path socket, Duration patience) {
                 new Connection(SocketChannel.open(StandardProtocolFamily.UNIX), patience)) {
             connect(server);
             server.write(StandardCharsets.UTF_8.encode(line.strip() + "\n"));
-            server.channel().shutdownOutput();
             var buffer = ByteBuffer.allocate(CHUNK);
             long left = longest;
             while (server.read(buffer.clear()) >= 0) {

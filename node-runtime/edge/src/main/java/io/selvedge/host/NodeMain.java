@@ -8,6 +8,7 @@ import io.selvedge.command.FabricApi;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.PrintWriter;
+import java.io.UncheckedIOException;
 import java.net.StandardProtocolFamily;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.Charset;
@@ -82,9 +83,12 @@ public final class NodeMain extends CommandGroup {
             System.setProperty("selvedge.log", "INFO");
         }
         var question = PlainQuestion.of(args);
+        if (question != null) {
+            Thread.ofPlatform().daemon().start(NodeMain::prepareToAsk);
+            Thread.ofPlatform().daemon().start(NodeMain::prepareToRead);
+        }
         var answer = question == null ? null : question.answer(answers);
         if (question != null && answer != null) {
-            Thread.ofPlatform().daemon().start(NodeMain::prepareToAsk);
             end(
                     question.print(
                             answer,
@@ -161,15 +165,23 @@ public final class NodeMain extends CommandGroup {
     }
 
     /**
-     * The first socket, virtual thread and JSON take long: so they begin while the question finds
-     * its node.
+     * The first socket and virtual thread take long: so they begin while the question finds its
+     * node.
      */
     private static void prepareToAsk() {
         try {
-            JSON.std.mapFrom("{\"ready\":[1]}");
             SocketChannel.open(StandardProtocolFamily.UNIX).close();
             Thread.startVirtualThread(() -> {});
         } catch (IOException unprepared) { // The command meets the same, and says it.
+        }
+    }
+
+    /** So does the first JSON. */
+    private static void prepareToRead() {
+        try {
+            JSON.std.mapFrom("{\"ready\":[1]}");
+        } catch (IOException impossible) {
+            throw new UncheckedIOException(impossible);
         }
     }
 }
