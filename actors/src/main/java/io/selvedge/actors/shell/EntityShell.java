@@ -54,6 +54,9 @@ public final class EntityShell<C extends EntityCommand, E, S>
     private static final int SNAPSHOT_EVERY = 100;
     private static final int SNAPSHOTS = 2;
 
+    /** No further order joins so many orders, or events: fewer than lie between two snapshots. */
+    private static final int TOGETHER = 64;
+
     /**
      * What an entity's actor works with.
      *
@@ -143,13 +146,32 @@ public final class EntityShell<C extends EntityCommand, E, S>
         return RetentionCriteria.snapshotEvery(every, SNAPSHOTS);
     }
 
-    private Effect<E, S> order(S state, Order order) {
-        var command = commands.cast(order.command());
-        var decision = entity.decide(state, command);
-        var events = decision.events();
+    /**
+     * With the orders that wait behind it, each decided on what those before it lead to: all wait
+     * for the disk once, and none is answered before.
+     */
+    private Effect<E, S> order(S state, Order first) {
+        var events = new ArrayList<E>();
+        var answers = new ArrayList<Runnable>();
+        var reached = state;
+        for (var order = first; order != null; order = following(events, answers)) {
+            var command = commands.cast(order.command());
+            var decision = entity.decide(reached, command);
+            for (var event : decision.events()) {
+                reached = entity.evolve(reached, event);
+            }
+            events.addAll(decision.events());
+            var after = reached;
+            var replyTo = order.replyTo();
+            answers.add(() -> answer(after, command, decision, replyTo));
+        }
         return then(
                 events.isEmpty() ? Effect().none() : Effect().persist(events),
-                after -> answer(after, command, decision, order.replyTo()));
+                _ -> answers.forEach(Runnable::run));
+    }
+
+    private @Nullable Order following(List<E> events, List<Runnable> answers) {
+        return Math.max(events.size(), answers.size()) < TOGETHER ? messages.nextOrder() : null;
     }
 
     private Effect<E, S> look(S state, Look look) {

@@ -8,8 +8,10 @@ import akka.actor.typed.BehaviorInterceptor;
 import akka.actor.typed.TypedActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import io.selvedge.actors.shell.EntityMessage.Next;
+import io.selvedge.actors.shell.EntityMessage.Order;
 import java.util.ArrayDeque;
 import java.util.Queue;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Hands an event-sourced actor its messages one by one: those that wait do so here, and not in the
@@ -23,6 +25,15 @@ final class OneAtATime extends BehaviorInterceptor<EntityMessage, EntityMessage>
     OneAtATime(ActorRef<EntityMessage> self) {
         super(EntityMessage.class);
         this.self = self;
+    }
+
+    /** Takes the message whose turn is next, if that is an order, to be handled with this one. */
+    @Nullable Order nextOrder() {
+        if (waiting.peek() instanceof Order next) {
+            waiting.remove();
+            return next;
+        }
+        return null;
     }
 
     /** To be called when all that a message led to is durable. */
