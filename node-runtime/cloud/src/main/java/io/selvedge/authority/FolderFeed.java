@@ -87,6 +87,7 @@ final class FolderFeed implements AutoCloseable {
     private Told said = Told.NOTHING;
     private Map<String, KeptObject> counting = Map.of();
     private @Nullable String taken;
+    private volatile boolean begun;
     private volatile @Nullable String coming;
     private volatile @Nullable String fulfilled;
 
@@ -177,9 +178,9 @@ final class FolderFeed implements AutoCloseable {
         }
     }
 
-    /** Whether entities are being told what is wanted for the first time, and not for long yet. */
+    /** Whether what is wanted is being read and told for the first time, and not for long yet. */
     boolean isBeginning() {
-        return coming != null && fulfilled == null && running() < BEGINNING.toNanos();
+        return !begun && running() < BEGINNING.toNanos();
     }
 
     boolean isOnDuty() {
@@ -228,7 +229,11 @@ final class FolderFeed implements AutoCloseable {
                     feed.repeat();
                 }
                 try {
+                    boolean read = declared != null && keys != null;
                     feed();
+                    if (read) {
+                        begun = true;
+                    }
                     show.run();
                     wait = BEAT;
                     unanswered = "";
