@@ -51,6 +51,7 @@ public final class IntentRouter {
     private final SortedSet<String> revoked;
     private final String digest;
     private final int portion;
+    private final RouterMemory memory;
 
     /**
      * @param keys that nodes are registered with, by name
@@ -61,14 +62,14 @@ public final class IntentRouter {
 
     /**
      * @param revoked the nodes that are not wanted because their keys were revoked
-     * @param digests of whoever routes one intent after the other
+     * @param memory of whoever routes one intent after the other
      */
     public IntentRouter(
             Intent intent,
             SortedMap<String, NodeKeys> keys,
             SortedSet<String> revoked,
-            IntentDigests digests) {
-        this(intent, keys, revoked, digests, Portions.SIZE);
+            RouterMemory memory) {
+        this(intent, keys, revoked, memory, Portions.SIZE);
     }
 
     /**
@@ -79,20 +80,21 @@ public final class IntentRouter {
             SortedMap<String, NodeKeys> keys,
             SortedSet<String> revoked,
             int portion) {
-        this(intent, keys, revoked, new IntentDigests(), portion);
+        this(intent, keys, revoked, new RouterMemory(), portion);
     }
 
     private IntentRouter(
             Intent intent,
             SortedMap<String, NodeKeys> keys,
             SortedSet<String> revoked,
-            IntentDigests digests,
+            RouterMemory memory,
             int portion) {
         this.intent = intent.inParts();
         this.revoked = Collections.unmodifiableSortedSet(new TreeSet<>(revoked));
         this.keys = Collections.unmodifiableSortedMap(new TreeMap<>(keys));
-        this.digest = digests.of(this.intent, this.keys);
+        this.digest = memory.digest(this.intent, this.keys);
         this.portion = portion;
+        this.memory = memory;
     }
 
     /**
@@ -301,13 +303,10 @@ public final class IntentRouter {
         }
 
         private void route(String name, ServiceIntent service) {
-            var pods = new ArrayList<ServiceSpec.Pod>();
-            service.podsByNode()
-                    .forEach(
-                            (node, own) -> own.forEach(pod -> pods.add(pod.on(present.get(node)))));
             send(
                     new EntityId(EntityKind.SERVICE, name),
-                    new NamedCommand.Declare(directory.mandate(), service.spec().withPods(pods)));
+                    new NamedCommand.Declare(
+                            directory.mandate(), memory.spec(name, service, present)));
         }
 
         private void send(EntityId entity, EntityCommand command) {

@@ -16,6 +16,7 @@ import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Memo;
 import io.selvedge.model.Role;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -46,8 +47,18 @@ public final class IntentAssembly {
 
     private final StandingObjects objects;
     private final LastGood last;
+    private final Memory memory;
 
-    private IntentAssembly(StandingObjects objects, LastGood last) {
+    /**
+     * Spares one who assembles again and again the services that are as they were. Owned by one
+     * thread.
+     */
+    public static final class Memory {
+        private final Memo<ServicePods.Sources, ServiceIntent> services = new Memo<>();
+    }
+
+    private IntentAssembly(StandingObjects objects, LastGood last, Memory memory) {
+        this.memory = memory;
         this.objects = objects;
         this.last = last;
     }
@@ -60,8 +71,14 @@ public final class IntentAssembly {
      * @param last with the addresses that host names have now
      */
     public static IntentReading assemble(String source, Declared.Whole read, LastGood last) {
+        return assemble(source, read, last, new Memory());
+    }
+
+    /** The same, whatever is remembered. */
+    public static IntentReading assemble(
+            String source, Declared.Whole read, LastGood last, Memory memory) {
         var objects = new StandingObjects(source, read, last);
-        var assembly = new IntentAssembly(objects, last);
+        var assembly = new IntentAssembly(objects, last, memory);
         OfFabric fabric = null;
         int before;
         do {
@@ -264,7 +281,8 @@ public final class IntentAssembly {
                         name ->
                                 Optional.ofNullable(node(name))
                                         .map(node -> node.node().zone())
-                                        .orElse(""));
+                                        .orElse(""),
+                        memory.services);
         var services = new TreeMap<String, ServiceIntent>();
         var outside = new ArrayList<OfService>();
         for (var service : objects.all(OfService.class)) {
@@ -281,6 +299,7 @@ public final class IntentAssembly {
         if (!outside.isEmpty()) {
             objects.say(Misfits.outOfReach(room, outside));
         }
+        memory.services.retain(services.keySet());
         return services;
     }
 

@@ -6,6 +6,7 @@ import io.selvedge.actors.intent.Declaration.OfEndpoints;
 import io.selvedge.actors.intent.Declaration.OfService;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Memo;
 import io.selvedge.model.ServiceSpec.Nearness;
 import io.selvedge.model.ServiceSpec.Pod;
 import io.selvedge.model.ServiceSpec.Port;
@@ -25,11 +26,25 @@ import java.util.stream.Collectors;
 final class ServicePods {
     private final Map<String, List<OfEndpoints>> slices;
     private final UnaryOperator<String> zones;
+    private final Memo<Sources, ServiceIntent> memo;
+
+    /**
+     * All that a service is made of; the zones of its pods' nodes count only where it prefers some.
+     */
+    record Sources(
+            OfService service,
+            List<IpAddress> addresses,
+            List<OfEndpoints> slices,
+            List<String> zones) {}
 
     /**
      * @param zones of nodes, by their names; empty for none
      */
-    ServicePods(Collection<OfEndpoints> slices, UnaryOperator<String> zones) {
+    ServicePods(
+            Collection<OfEndpoints> slices,
+            UnaryOperator<String> zones,
+            Memo<Sources, ServiceIntent> memo) {
+        this.memo = memo;
         this.slices = slices.stream().collect(Collectors.groupingBy(OfEndpoints::service));
         this.zones = zones;
     }
@@ -41,6 +56,21 @@ final class ServicePods {
      */
     ServiceIntent intent(OfService service, List<IpAddress> addresses) {
         var own = slices.getOrDefault(service.spec().id(), List.of());
+        var where =
+                service.prefers() == Nearness.ALL
+                        ? List.<String>of()
+                        : own.stream()
+                                .flatMap(slice -> slice.podsByNode().keySet().stream())
+                                .map(zones)
+                                .toList();
+        return memo.get(
+                service.spec().id(),
+                new Sources(service, addresses, own, where),
+                () -> intent(service, addresses, own));
+    }
+
+    private ServiceIntent intent(
+            OfService service, List<IpAddress> addresses, List<OfEndpoints> own) {
         var ports = new TreeSet<Port>();
         for (var port : service.spec().ports()) {
             // Where most listen, so that few have to say it.

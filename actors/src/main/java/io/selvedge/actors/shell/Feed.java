@@ -4,8 +4,8 @@ package io.selvedge.actors.shell;
 
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.Confirmed;
-import io.selvedge.actors.authority.IntentDigests;
 import io.selvedge.actors.authority.IntentRouter;
+import io.selvedge.actors.authority.RouterMemory;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
@@ -50,7 +50,7 @@ public final class Feed {
     private final EntityId cluster;
     private final RandomGenerator random;
     private final Confirmed confirmed = new Confirmed();
-    private final IntentDigests digests = new IntentDigests();
+    private final RouterMemory memory = new RouterMemory();
     private Directory known = Directory.UNBORN;
 
     public Feed(Entities entities, String cluster, RandomGenerator random) {
@@ -114,7 +114,7 @@ public final class Feed {
 
     /** Has it carried out, as far as possible; gives sentences on what is wrong. */
     public SortedSet<String> fulfil(Wish wish) throws Unanswered, InterruptedException {
-        var router = new IntentRouter(wish.intent(), wish.keys(), wish.revoked(), digests);
+        var router = new IntentRouter(wish.intent(), wish.keys(), wish.revoked(), memory);
         var problems = new TreeSet<String>();
         int passes = 0;
         int decided;

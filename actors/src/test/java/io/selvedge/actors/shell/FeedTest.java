@@ -77,6 +77,28 @@ class FeedTest {
                 .allMatch(NamedEvent.class::isInstance);
     }
 
+    @Test
+    void aServiceThatIsAsItWasFollowsTheNodesOfItsPods() throws Exception {
+        var wish = withServices("till-a");
+        var few = FedFabrics.wish(Wishes.of(0)).intent();
+        feed.fulfil(
+                new Feed.Wish(
+                        new Intent(
+                                few.fabric(),
+                                few.nodes(),
+                                few.communities(),
+                                wish.intent().services()),
+                        wish.keys(),
+                        wish.localRoutes()));
+
+        feed.fulfil(wish);
+
+        assertThat(FedFabrics.said(feed.published(), ServiceSpec.class))
+                .flatExtracting(ServiceSpec::pods)
+                .hasSize(2)
+                .allMatch(pod -> pod.node() != null);
+    }
+
     /** As after a host that others gave up delivers what waited there. */
     @Test
     void whatWasHeardTooLateIsSaidAgain() throws Exception {

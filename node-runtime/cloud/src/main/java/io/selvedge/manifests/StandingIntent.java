@@ -30,6 +30,7 @@ public final class StandingIntent {
     private final LastGoodFile file;
     private final HostResolver resolver;
     private final ManifestTexts texts = new ManifestTexts();
+    private final IntentAssembly.Memory memory = new IntentAssembly.Memory();
     private LastGood last;
 
     /**
@@ -92,7 +93,7 @@ public final class StandingIntent {
                 .flatMap(each -> each.hosts())
                 .forEach(hosts::add);
         var now = last.with(resolver.resolveAll(hosts, last.hosts()));
-        var reading = IntentAssembly.assemble(source, declared, now);
+        var reading = IntentAssembly.assemble(source, declared, now, memory);
         boolean isUnsafe =
                 last.objects().isEmpty()
                         && !IntentAssembly.assemble(source, declared.vital(), now)

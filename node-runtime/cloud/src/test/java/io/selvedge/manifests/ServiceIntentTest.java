@@ -21,6 +21,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -323,6 +324,39 @@ class ServiceIntentTest {
                     assertThat(rejection.key()).isEqualTo("Service shop/till");
                     assertThat(rejection.error()).asString().contains(error);
                 });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"till-a, till-b", "zone: a, zone: b", "30080, 30081"})
+    void whatIsRememberedOfAServiceHidesNoChange(String old, String now) {
+        var text =
+                String.join(
+                        "---\n",
+                        IntentTexts.fabricOf(2)
+                                .replace(
+                                        "edge: \"\"", "edge: \"\", topology.kubernetes.io/zone: a"),
+                        SERVICE,
+                        slice("till-1", 8080, pod("till-a", "node1", true)));
+        BiFunction<String, IntentAssembly.Memory, Object> till =
+                (all, memory) ->
+                        ((IntentReading.Loaded)
+                                        IntentAssembly.assemble(
+                                                "intent",
+                                                ManifestReader.read("all.yaml", all),
+                                                LastGood.NOTHING,
+                                                memory))
+                                .intent()
+                                .services()
+                                .firstEntry()
+                                .getValue();
+        var memory = new IntentAssembly.Memory();
+        var before = till.apply(text, memory);
+        var changed = text.replace(old, now);
+
+        assertThat(till.apply(text, memory)).isSameAs(before);
+        assertThat(till.apply(changed, memory))
+                .isNotEqualTo(before)
+                .isEqualTo(till.apply(changed, new IntentAssembly.Memory()));
     }
 
     private static IntentReading.Loaded loaded(String... more) {
