@@ -37,6 +37,11 @@ public final class Services {
     public static final Services NONE =
             new Services(Collections.nCopies(Scope.OfService.SHELVES.size(), List.of()));
 
+    private static final long ANY = -1;
+
+    /** To look for more nodes in a record costs what planning it does. */
+    private static final int SOUGHT_MAX = 16;
+
     /** Each in the order of names, so that the parts of a service follow each other. */
     private final List<List<Part>> shelves;
 
@@ -69,8 +74,19 @@ public final class Services {
 
         /** Without reading it: the bits of many addresses are those of any. */
         boolean mentions(IpAddress address) {
+            return holds(address.bytes().toArray());
+        }
+
+        boolean mayName(Collection<Subject> some) {
+            return nodes == ANY
+                    || some.stream()
+                            .anyMatch(node ->
+                                    holds(node.toString().getBytes(StandardCharsets.UTF_8)));
+        }
+
+        private boolean holds(byte[] bytes) {
             return new String(payload.toArray(), StandardCharsets.ISO_8859_1)
-                    .contains(new String(address.bytes().toArray(), StandardCharsets.ISO_8859_1));
+                    .contains(new String(bytes, StandardCharsets.ISO_8859_1));
         }
 
         boolean isFirst() {
@@ -98,7 +114,7 @@ public final class Services {
                 // One that names no node may be on any.
                 long nodes =
                         spec.pods().stream().anyMatch(pod -> pod.node() == null)
-                                ? -1
+                                ? ANY
                                 : bits(
                                         spec.pods().stream()
                                                 .map(ServiceSpec.Pod::node)
@@ -168,7 +184,8 @@ public final class Services {
         var names = new HashSet<String>();
         for (var shelf : bits == 0 ? List.<List<Part>>of() : shelves) {
             for (var part : shelf) {
-                if ((part.nodes() & bits) != 0) {
+                if ((part.nodes() & bits) != 0
+                        && (nodes.size() > SOUGHT_MAX || part.mayName(nodes))) {
                     names.add(ServiceParts.serviceOf(part.name()));
                 }
             }

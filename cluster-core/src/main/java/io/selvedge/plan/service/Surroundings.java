@@ -13,6 +13,7 @@ import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.Plan;
 import java.util.Collection;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
@@ -212,7 +213,7 @@ public final class Surroundings {
 
     /** The nodes that lie otherwise than before; null when all may. */
     @Nullable Set<Subject> movedSince(Surroundings before, Set<Subject> rewritten) {
-        if (!own.equals(before.own)
+        if (!standing().equals(before.standing())
                 || !ground.equals(before.ground)
                 || !Objects.equals(connector, before.connector)
                 || !Objects.equals(view.settings(), before.view.settings())
@@ -231,6 +232,11 @@ public final class Surroundings {
                         && !moved.contains(connector)
                 ? moved
                 : null;
+    }
+
+    /** All of the own grant that a choice of endpoints looks at. */
+    private List<Object> standing() {
+        return List.of(own.name(), own.roles(), own.site(), own.zone(), own.region());
     }
 
     /** Adds whom this reaches otherwise than another does; false when that cannot be told. */
