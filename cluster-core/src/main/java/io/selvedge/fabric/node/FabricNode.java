@@ -27,7 +27,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -70,6 +72,10 @@ public final class FabricNode {
     private final TreeSet<Scope> changed = new TreeSet<>();
     private final List<FabricEffect> effects = new ArrayList<>();
     private final Recent<GossipMessage, Bytes> sealed = new Recent<>(SEALED_MAX);
+
+    /** In this turn: a hub pushes the same to hundreds. */
+    private final Map<GossipMessage, Bytes> sealedNow = new HashMap<>();
+
     private Gossip.Neighbours met = new Gossip.Neighbours("", new TreeMap<>());
     private View view;
     private List<IpAddress> underlay = List.of();
@@ -359,7 +365,9 @@ public final class FabricNode {
         return switch (message) {
             case GossipMessage.Summary _, GossipMessage.Agreed _, GossipMessage.Detour _ ->
                     sealed.get(message, said -> SignedDatagram.seal(self.signer(), said));
-            default -> SignedDatagram.seal(self.signer(), message);
+            default ->
+                    sealedNow.computeIfAbsent(
+                            message, said -> SignedDatagram.seal(self.signer(), said));
         };
     }
 
@@ -432,6 +440,7 @@ public final class FabricNode {
     private List<FabricEffect> taken() {
         var taken = List.copyOf(effects);
         effects.clear();
+        sealedNow.clear();
         return taken;
     }
 
