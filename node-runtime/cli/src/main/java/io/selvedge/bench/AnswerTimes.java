@@ -7,6 +7,7 @@ import io.selvedge.lab.Await;
 import io.selvedge.lab.Exec;
 import io.selvedge.lab.Interruptible;
 import io.selvedge.lab.LabException;
+import io.selvedge.lab.LabSession;
 import io.selvedge.lab.Progress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -15,7 +16,7 @@ import java.util.List;
 
 /**
  * Whole processes that ask the nodes of a lab, in turns with a JVM that begins and ends with the
- * same options; from the launcher on.
+ * same options; from the launcher on. They find their node by its settings, as on any host.
  *
  * @param manifests of the lab, the same for every build
  */
@@ -77,7 +78,7 @@ record AnswerTimes(Path manifests, Progress progress) implements Benchmark {
         figures.add(new Figure("jvm", "a JVM that begins and ends", Unit.SECONDS, jvm));
         for (var question : QUESTIONS) {
             var words = new ArrayList<>(question);
-            words.addAll(List.of("--lab", LAB));
+            words.addAll(List.of("--config", LabSession.authorityConfig(LAB).toString()));
             double whole = seconds(() -> build.selvedge(words.toArray(String[]::new)));
             var name = question.getFirst();
             var beyond = "  selvedge %s, beyond that".formatted(name);

@@ -2,11 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import com.typesafe.config.ConfigUtil;
 import io.selvedge.host.PlainQuestion;
 import io.selvedge.socket.LineServer;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Writer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -32,11 +34,20 @@ final class CommandRehearsal {
 
     static void play(Path folder) throws IOException {
         var socket = folder.resolve("node.sock");
+        var config =
+                Files.writeString(
+                        folder.resolve("node.conf"),
+                        """
+                        # Each kind of value.
+                        selvedge.node { name = a, data-dir = %s, lan { port = 1, announce = true }, uplinks = [] }
+                        selvedge.node.reconcile.interval = 1 s
+                        """
+                                .formatted(ConfigUtil.quoteString(folder.toString())));
         try (var _ = LineServer.open(socket, LineServer.Answers.of(_ -> SOMETHING))) {
             play("help");
             play("version -o json");
             for (var line : TYPED) {
-                play(line + " --socket " + socket);
+                play(line + " --config " + config);
             }
         }
     }

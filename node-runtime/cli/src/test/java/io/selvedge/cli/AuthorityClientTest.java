@@ -14,6 +14,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -48,6 +49,30 @@ class AuthorityClientTest {
 
         assertThat(Failure.print(failure, new PrintWriter(said))).isEqualTo(ExitCode.USAGE.code());
         assertThat(said.toString()).contains("--config").hasLineCount(1);
+    }
+
+    @Test
+    void aNodeIsAskedThoughItsSettingsAreWrongByNow() throws IOException {
+        var installed =
+                Files.writeString(
+                        node("edited"),
+                        "\nselvedge.node.control-port = none",
+                        StandardOpenOption.APPEND);
+        try (var _ = answering("edited")) {
+            assertThat(asked(installed)).isEqualTo("edited");
+        }
+    }
+
+    @Test
+    void soIsOneWhoseFolderIsPutTogether() throws IOException {
+        var installed =
+                Files.writeString(
+                        node("parts"),
+                        "\nbase = \"%s\"\nselvedge.node.data-dir = ${base}/parts".formatted(folder),
+                        StandardOpenOption.APPEND);
+        try (var _ = answering("parts")) {
+            assertThat(asked(installed)).isEqualTo("parts");
+        }
     }
 
     private Path node(String name) throws IOException {

@@ -82,7 +82,7 @@ public final class NodeSocket implements FabricApi {
         }
         return config == null && !Files.exists(installed)
                 ? Optional.empty()
-                : Optional.of(NodeSettings.load(config == null ? installed : config).socket());
+                : Optional.of(NodeSettings.socketOf(config == null ? installed : config));
     }
 
     /** Asks any node of this machine. */

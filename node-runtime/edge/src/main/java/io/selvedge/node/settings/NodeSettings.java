@@ -50,6 +50,8 @@ public record NodeSettings(
     /** Those of the node of a machine, where nobody names others. */
     public static final Path INSTALLED = Path.of("/etc/selvedge/node.conf");
 
+    private static final String SOCKET = "node.sock";
+
     /** Where the kernel says whether IPv6 is switched off; not there when it has none. */
     private static final Path NO_IPV6 = Path.of("/proc/sys/net/ipv6/conf/all/disable_ipv6");
 
@@ -74,6 +76,23 @@ public record NodeSettings(
         } catch (ConfigException wrong) {
             throw new IllegalArgumentException(file + ": " + wrong.getMessage(), wrong);
         }
+    }
+
+    /**
+     * The {@link #socket()} of a file's settings, whatever else is wrong in it. Defaults are read
+     * only where the file does not tell: they lie in many jars, and take longer to find than a node
+     * to answer.
+     *
+     * @throws IllegalArgumentException as {@link #load} does
+     */
+    public static Path socketOf(Path file) {
+        String dataDir;
+        try {
+            dataDir = ConfigFactory.parseFile(file.toFile()).getString("selvedge.node.data-dir");
+        } catch (ConfigException untold) {
+            dataDir = "";
+        }
+        return dataDir.isBlank() ? load(file).socket() : Path.of(dataDir, SOCKET);
     }
 
     static NodeSettings of(Config config) {
@@ -148,7 +167,7 @@ public record NodeSettings(
 
     /** Where the node answers who has a shell on its machine. */
     public Path socket() {
-        return dataDir.resolve("node.sock");
+        return dataDir.resolve(SOCKET);
     }
 
     /** The devices that Selvedge makes: what is on them is no underlay. */
