@@ -3,7 +3,7 @@
 package io.selvedge.report;
 
 import io.selvedge.fabric.gossip.GossipSettings;
-import io.selvedge.fabric.gossip.TokenBucket;
+import io.selvedge.fabric.gossip.HubPace;
 import io.selvedge.wire.ReportMessage;
 import io.selvedge.wire.ReportMessage.Batch;
 import io.selvedge.wire.ReportMessage.FromNode;
@@ -21,27 +21,28 @@ import java.util.List;
  * never as many as a hub takes for a flood. Times are milliseconds of a clock that never jumps.
  */
 final class Delivery {
+    /** Batches a second of a hub, which the kernel's limit alone holds. */
+    static final int HUBS_PEAK = 128;
+
     private final OutboxSettings settings;
 
-    /** The last number of each batch that is on its way. */
-    private final Deque<Long> flights = new ArrayDeque<>();
-
-    private final TokenBucket lasting;
-    private final TokenBucket peak =
-            new TokenBucket(
-                    GossipSettings.TO_HUB_PEAK, GossipSettings.TO_HUB_PEAK / 2, Instant.EPOCH);
+    private final Deque<Flight> flights = new ArrayDeque<>();
+    private final HubPace pace;
+    private final JournalShare share = JournalShare.kept();
     private long sentUpTo;
     private long wait;
     private long patientUntil = Long.MIN_VALUE;
     private int silences;
 
+    /** A batch that is on its way, and its last number. */
+    private record Flight(Batch batch, long last) {}
+
     Delivery(OutboxSettings settings) {
         this.settings = settings;
-        this.lasting =
-                new TokenBucket(
+        this.pace =
+                new HubPace(
                         OutboxSettings.BATCHES_PER_SECOND,
-                        GossipSettings.TO_HUB_AT_ONCE,
-                        Instant.EPOCH);
+                        settings.shared() ? GossipSettings.TO_HUB_PEAK : HUBS_PEAK);
         this.wait = settings.resendMin().toMillis();
     }
 
@@ -52,8 +53,7 @@ final class Delivery {
 
     /** Forgets what is on its way: the numbers are others now. */
     void restart() {
-        flights.clear();
-        sentUpTo = 0;
+        recall();
         answered();
         patientUntil = Long.MIN_VALUE;
     }
@@ -72,21 +72,18 @@ final class Delivery {
     /** The batches to send of what rests on disk, which are the numbers up to {@code written}. */
     List<FromNode> batches(Collection<StoredReport> kept, long epoch, long written, long millis) {
         if (!flights.isEmpty() && millis >= patientUntil) {
-            flights.clear();
-            sentUpTo = 0;
+            recall();
             silence();
         }
         if (flights.isEmpty()) {
             patientUntil = millis + wait;
         }
         var now = Instant.ofEpochMilli(millis);
-        long allowed = Math.min(lasting.left(now), peak.left(now));
-        long window = Math.min(settings.window(), flights.size() + allowed);
         var batches = new ArrayList<FromNode>();
         var row = new ArrayList<StoredReport>();
         int size = 0;
         for (var each : kept) {
-            if (flights.size() == window || each.last() > written) {
+            if (!maySend(now) || each.last() > written) {
                 break;
             }
             if (each.first() <= sentUpTo) {
@@ -101,28 +98,42 @@ final class Delivery {
             row.add(each);
             size += more;
         }
-        if (!row.isEmpty() && flights.size() < window) {
+        if (!row.isEmpty() && maySend(now)) {
             batches.add(batch(kept, epoch, row));
         }
         return batches;
     }
 
     void acknowledged(long upTo, long millis) {
-        flights.removeIf(flight -> flight <= upTo);
+        flights.removeIf(flight -> flight.last() <= upTo);
         answered();
         patientUntil = millis + wait;
     }
 
     private Batch batch(Collection<StoredReport> kept, long epoch, List<StoredReport> row) {
         sentUpTo = row.getLast().last();
-        flights.add(sentUpTo);
-        lasting.take(1);
-        peak.take(1);
-        return new Batch(
-                epoch,
-                kept.iterator().next().first(),
-                row.getFirst().first(),
-                row.stream().map(StoredReport::what).toList());
+        var batch =
+                new Batch(
+                        epoch,
+                        kept.iterator().next().first(),
+                        row.getFirst().first(),
+                        row.stream().map(StoredReport::what).toList());
+        flights.add(new Flight(batch, sentUpTo));
+        pace.sent();
+        share.spend(batch);
+        return batch;
+    }
+
+    private boolean maySend(Instant now) {
+        return flights.size() < settings.window()
+                && pace.left(now) > 0
+                && !(settings.shared() && share.isSpent(now));
+    }
+
+    private void recall() {
+        flights.forEach(flight -> share.refund(flight.batch()));
+        flights.clear();
+        sentUpTo = 0;
     }
 
     private int room() {

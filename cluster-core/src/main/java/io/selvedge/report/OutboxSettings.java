@@ -12,16 +12,23 @@ import java.time.Duration;
  * @param window batches on their way at once
  * @param resendMin the wait for an acknowledgement, first, and doubling up to
  * @param resendMax when none comes
+ * @param shared whether it keeps to a {@link JournalShare}, as all but hubs have to
  */
 public record OutboxSettings(
-        long bytesMax, int datagram, int window, Duration resendMin, Duration resendMax) {
+        long bytesMax,
+        int datagram,
+        int window,
+        Duration resendMin,
+        Duration resendMax,
+        boolean shared) {
     /** In the long run: the default window, twice. */
     public static final int BATCHES_PER_SECOND = 32;
 
     public static final OutboxSettings DEFAULT =
-            new OutboxSettings(1 << 20, 1_090, 16, Duration.ofMillis(500), Duration.ofSeconds(15));
+            new OutboxSettings(
+                    1 << 20, 1_090, 16, Duration.ofMillis(500), Duration.ofSeconds(15), false);
 
-    public OutboxSettings withBytes(long bytesMax) {
-        return new OutboxSettings(bytesMax, datagram, window, resendMin, resendMax);
+    public OutboxSettings with(long bytesMax, boolean shared) {
+        return new OutboxSettings(bytesMax, datagram, window, resendMin, resendMax, shared);
     }
 }

@@ -3,7 +3,7 @@
 package io.selvedge.report;
 
 import static io.selvedge.fabric.gossip.GossipSettings.TO_HUB_AT_ONCE;
-import static io.selvedge.fabric.gossip.GossipSettings.TO_HUB_PEAK;
+import static io.selvedge.fabric.gossip.GossipSettings.TO_HUB_BURST;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Cause;
@@ -26,12 +26,14 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class OutboxTest {
     private static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
     private static final OutboxSettings SMALL =
-            new OutboxSettings(12_000, 400, 3, Duration.ofMillis(500), Duration.ofSeconds(4));
+            new OutboxSettings(
+                    12_000, 400, 3, Duration.ofMillis(500), Duration.ofSeconds(4), false);
 
     private final List<OutboxLine> file = new ArrayList<>();
     private Outbox outbox = open(false, 1);
@@ -108,11 +110,33 @@ class OutboxTest {
                 ack(1, batch.first(), millis);
                 sent++;
             }
-            assertThat(sent).isLessThanOrEqualTo((int) (millis + 510) * TO_HUB_PEAK / 1_000);
+            assertThat(sent)
+                    .isLessThanOrEqualTo(
+                            TO_HUB_BURST + 1 + (int) millis * Delivery.HUBS_PEAK / 1_000);
         }
 
         int allowed = TO_HUB_AT_ONCE + 60 * OutboxSettings.BATCHES_PER_SECOND;
         assertThat(sent).isBetween(allowed - 2, allowed + 1);
+        assertThat(outbox.silences()).isZero();
+    }
+
+    @Test
+    void anEdgeSendsNothingThatAGatewayWouldNotJournal() {
+        outbox = Outbox.of(file, false, NOW, 1, OutboxSettings.DEFAULT.with(1 << 20, true));
+        joined();
+        IntStream.range(0, 1_000).forEach(number -> outbox.add(decision(number), NOW));
+        write();
+        var granted = JournalShare.granted();
+
+        for (long millis = 1; millis <= 120_000; millis += 100) {
+            for (var batch : batches(outbox.due(millis))) {
+                assertThat(granted.isSpent(NOW.plusMillis(millis))).isFalse();
+                granted.spend(batch);
+                ack(1, batch.first() + batch.reports().size() - 1, millis);
+            }
+        }
+
+        assertThat(outbox.status().depth()).isZero();
         assertThat(outbox.silences()).isZero();
     }
 

@@ -4,6 +4,7 @@ package io.selvedge.fabric.gossip;
 
 import io.selvedge.fabric.index.Buckets;
 import io.selvedge.fabric.index.RecordSet;
+import io.selvedge.fabric.index.ScopeHashes;
 import io.selvedge.fabric.index.ScopeIndex;
 import io.selvedge.fabric.index.SlotRecords;
 import io.selvedge.fabric.record.Sha256;
@@ -13,9 +14,11 @@ import io.selvedge.model.Version;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.GossipMessage.Held;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +30,9 @@ import org.jspecify.annotations.Nullable;
 final class AntiEntropy {
     /** A scope of more records is compared by buckets first. */
     private static final int LISTED_MAX = 64;
+
+    /** Of more new scopes at once, a neighbour may hold most: it has only told them in pieces. */
+    private static final int OFFERED_MAX = 16;
 
     /** What a signature costs, in things looked at. */
     private static final int SIGNATURE = 100;
@@ -94,7 +100,9 @@ final class AntiEntropy {
             compared(from, equal);
             if (equal) {
                 neighbourhood.send(from, new GossipMessage.Agreed(summary.digest()), turn);
-            } else if (!isTheirTurn(from, summary, turn) && mayExchange(turn)) {
+            } else if (!isTheirTurn(from, summary, turn)
+                    && from.affords(Depth.SCOPES, turn.now)
+                    && mayExchange(turn)) {
                 sendDigests(from, turn);
             }
         }
@@ -109,6 +117,7 @@ final class AntiEntropy {
 
     void receive(Neighbour from, GossipMessage.Interests interests, GossipEffects turn) {
         var before = from.known();
+        var keptBefore = from.announced();
         from.costs(from.announced().size());
         if (interests.all() && !neighbourhood.clearance(from).all()) {
             turn.refuse(from.id(), Refusal.NOT_GRANTED, "all scopes");
@@ -117,26 +126,71 @@ final class AntiEntropy {
         } else if (!from.known().equals(before)
                 && from.known().equals(interests.whole())
                 && mayExchange(turn)) {
+            if (kept.all() && keptBefore.size() > 0) {
+                offerNew(from, keptBefore, turn);
+            }
             summarise(from, turn);
         }
     }
 
+    /**
+     * Who joins a Community learns of it, and then of its members: to compare first would take
+     * ticks for each step.
+     */
+    private void offerNew(Neighbour to, ScopeHashes before, GossipEffects turn) {
+        var added =
+                Arrays.stream(to.announced().range(Buckets.Range.ALL))
+                        .filter(hash -> !before.contains(hash))
+                        .toArray();
+        if (added.length > OFFERED_MAX) {
+            return;
+        }
+        for (long hash : added) {
+            var index = records.index(hash);
+            if (index != null && index.size() <= LISTED_MAX && neighbourhood.hears(to, index)) {
+                offerAll(to, index);
+            }
+        }
+        neighbourhood.push(turn); // Before the summary, which would have it ask for the same.
+    }
+
     void receive(Neighbour from, GossipMessage.Buckets buckets, GossipEffects turn) {
         var scope = buckets.scope();
+        if (!from.affords(scope == null ? Depth.SCOPES : Depth.SLOTS, turn.now)) {
+            return;
+        }
         if (scope == null) {
             var ours = scopeBuckets(common(from, asked(buckets)), buckets.bits());
-            for (var range : differing(buckets, ours)) {
-                digestsOf(from, range, turn);
-            }
+            some(
+                    differing(buckets, ours),
+                    Depth.SCOPES,
+                    from,
+                    turn,
+                    range -> digestsOf(from, range, turn));
         } else if (mayCompare(from, scope, turn)) {
             var index = records.index(scope);
             var ours =
                     index == null
                             ? new long[1 << buckets.bits()]
                             : buckets(from, index, buckets.bits(), asked(buckets));
-            for (var range : differing(buckets, ours)) {
-                sendListing(from, scope, range.slotAfter(), range.slotUpTo(), turn);
-            }
+            some(
+                    differing(buckets, ours),
+                    Depth.SLOTS,
+                    from,
+                    turn,
+                    range -> sendListing(from, scope, range.slotAfter(), range.slotUpTo(), turn));
+        }
+    }
+
+    /**
+     * One of them, and more while that can be afforded; from a random place on, for some may differ
+     * for good.
+     */
+    private static <T> void some(
+            List<T> all, Depth step, Neighbour with, GossipEffects turn, Consumer<T> compare) {
+        int first = all.size() > 1 ? turn.random.nextInt(all.size()) : 0;
+        for (int i = 0; i < all.size() && (i == 0 || with.affords(step, turn.now)); i++) {
+            compare.accept(all.get((first + i) % all.size()));
         }
     }
 
@@ -145,18 +199,35 @@ final class AntiEntropy {
         digests.scopes().forEach(each -> theirs.put(each.scope(), each.digest()));
         var range = new Buckets.Range(prefix(digests.after()), prefix(digests.upTo()));
         boolean room = true;
+        var small = new ArrayList<Scope>();
+        var large = new ArrayList<ScopeIndex>();
         for (var index : common(from, range)) {
             var digest = theirs.remove(index.scope());
             if (digest == null) {
                 room = room && offerAll(from, index);
             } else if (!digest.equals(index.digest())) {
-                compareScope(from, index, turn);
+                if (index.size() <= LISTED_MAX) {
+                    small.add(index.scope());
+                } else {
+                    large.add(index);
+                }
             }
         }
         for (var scope : theirs.keySet()) {
             if (mayCompare(from, scope, turn) && records.index(scope) == null) {
-                sendListing(from, scope, null, null, turn);
+                small.add(scope);
             }
+        }
+        if (from.affords(Depth.SLOTS, turn.now)) {
+            some(
+                    small,
+                    Depth.SLOTS,
+                    from,
+                    turn,
+                    scope -> sendListing(from, scope, null, null, turn));
+        }
+        if (from.affords(Depth.BUCKETS, turn.now)) {
+            some(large, Depth.BUCKETS, from, turn, index -> compareScope(from, index, turn));
         }
     }
 
@@ -233,13 +304,8 @@ final class AntiEntropy {
     }
 
     private void compareScope(Neighbour with, ScopeIndex index, GossipEffects turn) {
-        if (index.size() <= LISTED_MAX) {
-            sendListing(with, index.scope(), null, null, turn);
-        } else {
-            int bits = Buckets.bits(index.size());
-            var digests = buckets(with, index, bits, Buckets.Range.ALL);
-            sendBuckets(with, index.scope(), bits, digests, turn);
-        }
+        int bits = Buckets.bits(index.size());
+        sendBuckets(with, index.scope(), bits, buckets(with, index, bits, Buckets.Range.ALL), turn);
     }
 
     private void sendDigests(Neighbour to, GossipEffects turn) {
@@ -253,7 +319,12 @@ final class AntiEntropy {
     }
 
     private void digestsOf(Neighbour to, Buckets.Range range, GossipEffects turn) {
-        Datagrams.digests(range, common(to, range)).forEach(message -> say(to, message, turn));
+        some(
+                Datagrams.digests(range, common(to, range)),
+                Depth.SCOPES,
+                to,
+                turn,
+                message -> say(to, message, turn));
     }
 
     /** From a random place on, so that a small allowance does not always reach the same. */
@@ -271,9 +342,12 @@ final class AntiEntropy {
             @Nullable Bytes upTo,
             GossipEffects turn) {
         var entries = entries(to, scope, after, upTo);
-        var slices = Datagrams.listing(scope, after, upTo, entries);
-        Collections.rotate(slices, turn.random.nextInt(slices.size()));
-        slices.forEach(slice -> say(to, slice, turn));
+        some(
+                Datagrams.listing(scope, after, upTo, entries),
+                Depth.SLOTS,
+                to,
+                turn,
+                slice -> say(to, slice, turn));
     }
 
     private List<SlotRecords> entries(

@@ -8,11 +8,19 @@ import io.selvedge.fabric.index.ScopeIndex;
 import io.selvedge.fabric.index.SlotRecords;
 import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.model.RecordType;
+import java.time.Instant;
 import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
 /** Sends new records on at once: to a few neighbours, each of whom does the same. */
 final class EagerPush {
+    /** Services from hubs that are passed on: at once, and in each second. */
+    static final int SERVICES_AT_ONCE = 32;
+
+    private static final int SERVICES_PER_SECOND = 8;
+
+    private final TokenBucket services =
+            new TokenBucket(SERVICES_PER_SECOND, SERVICES_AT_ONCE, Instant.EPOCH);
     private final RecordSet records;
     private final KeptScopes kept;
     private final Neighbourhood neighbourhood;
@@ -38,7 +46,10 @@ final class EagerPush {
         var index = records.index(record.scope());
         boolean urgent = record.header().type().equals(RecordType.REVOCATION);
         if (index == null
-                || (from != null && !urgent && kept.isCatchingUp(index.hash(), turn.tick))) {
+                || (from != null
+                        && !urgent
+                        && (kept.isCatchingUp(index.hash(), turn.tick)
+                                || isBulk(index, from, turn)))) {
             return;
         }
         var entry = SlotRecords.of(IndexEntry.of(record));
@@ -60,5 +71,20 @@ final class EagerPush {
             neighbourhood.confirm(told);
         }
         return told;
+    }
+
+    /**
+     * Of thousands of services each neighbour would get each several times, on links that may be
+     * metered: summaries find who lacks any.
+     */
+    private boolean isBulk(ScopeIndex index, Neighbour from, GossipEffects turn) {
+        if (kept.all() || !index.scope().isShelf() || !from.nearness().hub()) {
+            return false;
+        }
+        if (services.isEmpty(turn.now)) {
+            return true;
+        }
+        services.take(1);
+        return false;
     }
 }

@@ -35,8 +35,11 @@ public record GossipSettings(
 
     public static final int TO_HUB_AT_ONCE = 2_048;
 
-    /** A second, while it catches up: what the default budget holds of the smallest. */
-    public static final int TO_HUB_PEAK = 128;
+    /** A second, while it catches up: so many cost a connector a twentieth of a processor. */
+    public static final int TO_HUB_PEAK = 32;
+
+    /** Before that pace holds: one for each member of a large Community. */
+    public static final int TO_HUB_BURST = 128;
 
     public static final GossipSettings DEFAULT =
             new GossipSettings(

@@ -36,7 +36,7 @@ final class Neighbour {
     private final TokenBucket allowance;
     private final TokenBucket forgeries;
     private final TokenBucket effort;
-    private final @Nullable TokenBucket toHub;
+    private final @Nullable HubPace toHub;
 
     private Nearness nearness;
     private boolean told;
@@ -67,7 +67,7 @@ final class Neighbour {
             Subject id,
             Nearness nearness,
             GossipSettings settings,
-            @Nullable TokenBucket toHub,
+            @Nullable HubPace toHub,
             Instant now) {
         this.id = id;
         this.nearness = nearness;
@@ -200,14 +200,14 @@ final class Neighbour {
     }
 
     boolean maySend(Instant now) {
-        return !allowance.isEmpty(now) && (toHub == null || !toHub.isEmpty(now));
+        return !allowance.isEmpty(now) && (toHub == null || toHub.left(now) > 0);
     }
 
     /** Notes a datagram that it is sent. */
     void spend(int bytes, boolean counted) {
         allowance.take(bytes);
         if (counted && toHub != null) {
-            toHub.take(1);
+            toHub.sent();
         }
     }
 
@@ -216,8 +216,14 @@ final class Neighbour {
         return !effort.isEmpty(now);
     }
 
+    boolean affords(Depth step, Instant now) {
+        return effort.left(now) > step.reserve(EFFORT)
+                && allowance.left(now) > step.reserve(settings.budgetBytes())
+                && (toHub == null || toHub.left(now) > step.reserve(GossipSettings.TO_HUB_BURST));
+    }
+
     void costs(int thingsLookedAt) {
-        effort.take(nearness.hub() ? thingsLookedAt : DEARER_FOR_EDGES * thingsLookedAt);
+        effort.take(nearness.hub() || all ? thingsLookedAt : DEARER_FOR_EDGES * thingsLookedAt);
     }
 
     /** Whether it has sent so many forgeries of late that none of its records is worth a look. */

@@ -48,7 +48,7 @@ final class Neighbourhood {
     private final LinkedHashSet<Neighbour> stalled = new LinkedHashSet<>();
     private final LinkedHashSet<Neighbour> differing = new LinkedHashSet<>();
     private final LinkedHashSet<Neighbour> uncompared = new LinkedHashSet<>();
-    private final Map<Subject, TokenBucket> toHubs = new HashMap<>();
+    private final Map<Subject, HubPace> toHubs = new HashMap<>();
     private @Nullable TokenBucket total;
     private Function<Subject, Clearance> clearances = _ -> Clearance.ALL;
     private long clearancesTold;
@@ -100,7 +100,7 @@ final class Neighbourhood {
                                 id,
                                 nearness,
                                 settings,
-                                nearness.hub() ? toHub(id, turn) : null,
+                                nearness.hub() ? toHub(id) : null,
                                 turn.now);
                 byId.put(id, known);
                 met.add(known);
@@ -117,14 +117,10 @@ final class Neighbourhood {
     }
 
     /** The same when it is met again: the hub has gone on counting. */
-    private TokenBucket toHub(Subject hub, GossipEffects turn) {
+    private HubPace toHub(Subject hub) {
         return toHubs.computeIfAbsent(
                 hub,
-                _ ->
-                        new TokenBucket(
-                                GossipSettings.TO_HUB_PER_SECOND,
-                                GossipSettings.TO_HUB_AT_ONCE,
-                                turn.now));
+                _ -> new HubPace(GossipSettings.TO_HUB_PER_SECOND, GossipSettings.TO_HUB_PEAK));
     }
 
     /**

@@ -12,9 +12,13 @@ package io.selvedge.fabric.gossip;
  */
 public record Quota(int recordsMax, long bytesMax, int perSecond, int burst) {
     /** A writer of whom nothing is known: room for a grant's worth of records, no more. */
-    public static final Quota STRANGER = new Quota(16, 64 << 10, 20, 200);
+    public static final Quota STRANGER = new Quota(16, 64 << 10, 4, 200);
 
-    public static final Quota NODE = new Quota(128, 1 << 20, 20, 200);
+    /**
+     * Each of its records has all who keep it plan anew; of those that come too fast, a later
+     * comparison brings the last.
+     */
+    public static final Quota NODE = new Quota(128, 1 << 20, 4, 64);
 
     /** A connector, which observes every node. */
     public static final Quota CONNECTOR = new Quota(100_000, 64 << 20, 2_000, 100_000);

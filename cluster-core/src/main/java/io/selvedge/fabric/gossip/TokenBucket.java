@@ -24,7 +24,10 @@ public final class TokenBucket {
     public boolean isEmpty(Instant now) {
         long elapsed = Math.max(0, now.toEpochMilli() - filled);
         long full = burst * MILLIS;
-        long grown = elapsed > full / perSecond ? full : milliTokens + elapsed * perSecond;
+        long grown =
+                elapsed > (full - milliTokens) / perSecond
+                        ? full
+                        : milliTokens + elapsed * perSecond;
         milliTokens = Math.min(full, grown);
         filled = now.toEpochMilli();
         return milliTokens <= 0;

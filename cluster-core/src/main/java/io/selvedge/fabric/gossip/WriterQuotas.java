@@ -22,11 +22,14 @@ final class WriterQuotas {
     static final long STRANGERS_BYTES_MAX = 1 << 20;
 
     private final RecordSet records;
-    private final Map<RecordKey, TokenBucket> rates = new HashMap<>();
+    private final Map<Allowed, TokenBucket> rates = new HashMap<>();
     private Function<RecordKey, @Nullable Quota> known = _ -> null;
     private @Nullable TokenBucket strangersRate;
     private long strangersBytes;
     private long counted = -1;
+
+    /** A node that becomes a connector keeps its key, and not its rate. */
+    private record Allowed(RecordKey writer, Quota quota) {}
 
     WriterQuotas(RecordSet records) {
         this.records = records;
@@ -35,7 +38,7 @@ final class WriterQuotas {
     void become(Function<RecordKey, @Nullable Quota> quotas) {
         known = quotas;
         counted = -1;
-        rates.keySet().removeIf(writer -> quotas.apply(writer) == null);
+        rates.keySet().removeIf(each -> !each.quota().equals(quotas.apply(each.writer())));
     }
 
     /** Why the record is not taken in, or null. Changes no quota. */
@@ -69,7 +72,8 @@ final class WriterQuotas {
     private TokenBucket rate(RecordKey writer, @Nullable Quota own, Instant now) {
         if (own != null) {
             return rates.computeIfAbsent(
-                    writer, _ -> new TokenBucket(own.perSecond(), own.burst(), now));
+                    new Allowed(writer, own),
+                    _ -> new TokenBucket(own.perSecond(), own.burst(), now));
         }
         if (strangersRate == null) {
             strangersRate =

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
 import io.selvedge.fabric.gossip.Gossip.Nearness;
-import io.selvedge.fabric.index.ScopeHashes;
 import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.fabric.trust.Subscriptions;
 import io.selvedge.model.Bytes;
@@ -15,7 +14,6 @@ import io.selvedge.model.Scope;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.GossipMessage.Buckets;
 import io.selvedge.wire.GossipMessage.Digests;
-import io.selvedge.wire.GossipMessage.Interests;
 import io.selvedge.wire.GossipMessage.Listing;
 import io.selvedge.wire.GossipMessage.Pull;
 import io.selvedge.wire.GossipMessage.Push;
@@ -27,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -141,11 +140,42 @@ class FloodTest {
     }
 
     @Test
-    void aNeighboursBudgetHoldsThePeakThatAHubAllows() {
-        var settings = GossipSettings.DEFAULT;
+    void anEdgeRepeatsAHubsFirstServicesAndNotItsThousands() {
+        var shelf = Scope.OfService.SHELVES.getFirst();
+        var edge = new Lone(Subscriptions.of(List.of(shelf)), GossipSettings.DEFAULT, 1);
+        edge.meetKeeper(1, HUB);
+        edge.meet(2, new Nearness("s0", false));
+        edge.receive(Lone.peer(2), Lone.interests(shelf));
+        IntPredicate isRepeated =
+                number -> {
+                    var service =
+                            Lone.record(
+                                    shelf, 1, Lone.peer(number), 1, RecordType.SERVICE_SPEC, 100);
+                    return !Lone.receiversOf(service, edge.push(Lone.peer(1), service)).isEmpty();
+                };
+        IntStream.range(0, 1_000).forEach(_ -> edge.tick());
 
-        assertThat(settings.budgetBytes() * 1_000L / settings.tick().toMillis())
-                .isEqualTo((long) GossipSettings.TO_HUB_PEAK * SignedDatagram.COST_MIN);
+        assertThat(IntStream.range(0, 1_000).filter(isRepeated))
+                .hasSize(EagerPush.SERVICES_AT_ONCE);
+        edge.tick();
+        assertThat(isRepeated).accepts(1_000);
+    }
+
+    @Test
+    void aFewNewScopesAreSentUnaskedAndManyAreNot() {
+        hub.meetKeeper(2, new Nearness("s2", false));
+        IntFunction<List<Gossip.Effect>> keeps =
+                nodes ->
+                        hub.receive(
+                                Lone.peer(2),
+                                Lone.interests(
+                                        IntStream.range(0, nodes)
+                                                .mapToObj(node -> record(node).scope())
+                                                .toArray(Scope[]::new)));
+
+        assertThat(Lone.receiversOf(record(0), keeps.apply(1))).containsExactly(Lone.peer(2));
+        assertThat(Lone.receiversOf(record(0), keeps.apply(2))).isEmpty();
+        assertThat(Lone.receiversOf(record(50), keeps.apply(100))).isEmpty();
     }
 
     private static void assertSendsNoFlood(Lone node) {
@@ -167,6 +197,10 @@ class FloodTest {
                             .flatMap(List::stream)
                             .filter(Gossip.Send.class::isInstance)
                             .count();
+            assertThat(sent)
+                    .isLessThanOrEqualTo(
+                            GossipSettings.TO_HUB_BURST
+                                    + (tick + 1L) * GossipSettings.TO_HUB_PEAK / 2);
         }
 
         long allowed =
@@ -179,8 +213,10 @@ class FloodTest {
         hub.tick();
         int heeded = 0;
         for (int i = 0; i < MESSAGES; i++) {
-            var effects = hub.receive(Lone.peer(1), flood.message().apply(tick * MESSAGES + i));
-            heeded += Lone.refusals(effects).contains(Refusal.RATE) ? 0 : 1;
+            var message = flood.message().apply(tick * MESSAGES + i);
+            var effects = hub.receive(Lone.peer(1), message);
+            boolean putOff = message instanceof Buckets && effects.isEmpty();
+            heeded += putOff || Lone.refusals(effects).contains(Refusal.RATE) ? 0 : 1;
         }
         return heeded;
     }
@@ -191,8 +227,7 @@ class FloodTest {
     }
 
     private static GossipMessage interests(int number) {
-        var kept = ScopeHashes.of(List.of(new Scope.Site("s" + number)));
-        return new Interests(false, kept.digest(), null, null, kept.packed());
+        return Lone.interests(new Scope.Site("s" + number));
     }
 
     private static Bytes everyOther(int number) {

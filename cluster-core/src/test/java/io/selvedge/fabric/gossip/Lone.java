@@ -96,13 +96,16 @@ final class Lone {
     /** A neighbour that keeps the scope of all records here. */
     void meetKeeper(int number, Nearness nearness) {
         meet(number, nearness);
-        var hashes = ScopeHashes.of(Set.of(FABRIC));
         receive(
                 peer(number),
                 nearness.hub()
                         ? new GossipMessage.Interests(true, KeptScopes.ALL, null, null, Bytes.EMPTY)
-                        : new GossipMessage.Interests(
-                                false, hashes.digest(), null, null, hashes.packed()));
+                        : interests(FABRIC));
+    }
+
+    static GossipMessage interests(Scope... kept) {
+        var hashes = ScopeHashes.of(Set.of(kept));
+        return new GossipMessage.Interests(false, hashes.digest(), null, null, hashes.packed());
     }
 
     static Collection<Subject> receiversOf(SignedRecord record, List<Gossip.Effect> effects) {

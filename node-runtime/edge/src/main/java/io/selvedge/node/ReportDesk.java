@@ -76,7 +76,8 @@ final class ReportDesk {
                                 identity.subject(),
                                 identity.signer(),
                                 FolderDisk.at(settings.dataDir().resolve("outbox")),
-                                OutboxSettings.DEFAULT.withBytes(settings.outboxBytes()),
+                                OutboxSettings.DEFAULT.with(
+                                        settings.outboxBytes(), !identity.grant().isHub()),
                                 intake,
                                 refusals,
                                 (address, received) ->

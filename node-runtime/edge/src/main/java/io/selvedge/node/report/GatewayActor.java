@@ -7,12 +7,15 @@ import akka.actor.typed.javadsl.AbstractBehavior;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
+import io.selvedge.fabric.gossip.Recent;
 import io.selvedge.fabric.record.Envelope;
 import io.selvedge.fabric.record.Signer;
 import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Hlc;
+import io.selvedge.model.Subject;
 import io.selvedge.node.status.SteadyClock;
 import io.selvedge.report.HybridClock;
+import io.selvedge.report.JournalShare;
 import io.selvedge.report.Receipt;
 import io.selvedge.wire.ReportMessage;
 import io.selvedge.wire.ReportMessageCodec;
@@ -38,6 +41,8 @@ public final class GatewayActor extends AbstractBehavior<GatewayActor.Command> {
      */
     private static final Duration CALM = Duration.ofSeconds(10);
 
+    private static final int NODES_MAX = 16_384;
+
     public sealed interface Command {}
 
     /** What the records say now. */
@@ -55,13 +60,18 @@ public final class GatewayActor extends AbstractBehavior<GatewayActor.Command> {
             Runnable done)
             implements Command {}
 
-    private record Answered(Arrived arrived, @Nullable Receipt receipt, @Nullable Throwable failure)
+    private record Answered(
+            Arrived arrived,
+            @Nullable JournalShare share,
+            @Nullable Receipt receipt,
+            @Nullable Throwable failure)
             implements Command {}
 
     private final Signer signer;
     private final ReportSink sink;
     private final InstantSource wall;
     private final ReportRates rates = new ReportRates();
+    private final Recent<Subject, JournalShare> shares = new Recent<>(NODES_MAX);
     private HybridClock clock = new HybridClock(Hlc.ZERO);
     private @Nullable View view;
     private @Nullable Instant failed;
@@ -94,18 +104,33 @@ public final class GatewayActor extends AbstractBehavior<GatewayActor.Command> {
 
     private Behavior<Command> onArrived(Arrived arrived) {
         var from = view == null ? null : view.writerOf(arrived.from().key());
-        if (view == null || from == null || !rates.take(view, from, cost(arrived))) {
+        var share = view == null || from == null ? null : share(view, from);
+        if (view == null
+                || from == null
+                || (share != null && share.isSpent(SteadyClock.CLOCK.instant()))
+                || !rates.take(view, from, cost(arrived))) {
             LOG.atDebug()
                     .addKeyValue("from", arrived.from().address())
                     .log("report refused: of a stranger, or too many");
             arrived.done().run();
             return this;
         }
+        if (share != null) {
+            share.spend(arrived.message());
+        }
         getContext()
                 .pipeToSelf(
                         sink.hand(from, arrived.message()),
-                        (receipt, failure) -> new Answered(arrived, receipt, failure));
+                        (receipt, failure) -> new Answered(arrived, share, receipt, failure));
         return this;
+    }
+
+    /** Null for a hub, which tells of all its edges. */
+    private @Nullable JournalShare share(View believed, Subject node) {
+        var grant = believed.grant(node);
+        return grant != null && grant.payload().isHub()
+                ? null
+                : shares.get(node, _ -> JournalShare.granted());
     }
 
     private static int cost(Arrived arrived) {
@@ -118,6 +143,9 @@ public final class GatewayActor extends AbstractBehavior<GatewayActor.Command> {
         var arrived = answered.arrived();
         arrived.done().run();
         var receipt = answered.receipt();
+        if (answered.share() != null) {
+            answered.share().answered(arrived.message(), receipt);
+        }
         if (receipt == null) {
             if (failed == null) {
                 LOG.atWarn()

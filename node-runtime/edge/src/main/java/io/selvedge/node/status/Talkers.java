@@ -23,7 +23,6 @@ public final class Talkers {
 
     static final int AT_ONCE = GossipSettings.TO_HUB_AT_ONCE * 5 / 4;
 
-    /** So many cost a connector a tenth of a processor. */
     static final int PEAK = GossipSettings.TO_HUB_PEAK * 9 / 8;
 
     /** For so long datagrams may be held up on their way, and then come all at once. */
@@ -36,7 +35,9 @@ public final class Talkers {
     private record Door(SenderRates<IpAddress> lasting, SenderRates<IpAddress> peak) {
 
         Door(int perSecond) {
-            this(rates(perSecond, AT_ONCE), rates(PEAK, LATE_SECONDS * PEAK));
+            this(
+                    rates(perSecond, AT_ONCE),
+                    rates(PEAK, GossipSettings.TO_HUB_BURST + LATE_SECONDS * PEAK));
         }
 
         private static SenderRates<IpAddress> rates(long perSecond, long atOnce) {

@@ -11,16 +11,20 @@ import io.selvedge.fabric.record.Envelope;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Hlc;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Report;
+import io.selvedge.model.Reported;
 import io.selvedge.node.report.GatewayActor.Arrived;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.report.Receipt;
 import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.ReportMessage;
 import io.selvedge.wire.ReportMessage.Hello;
 import io.selvedge.wire.ReportMessage.Welcome;
 import io.selvedge.wire.ReportMessageCodec;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -28,6 +32,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What a node that is believed may still not do to the journal. */
 class GatewayActorTest {
@@ -65,6 +71,31 @@ class GatewayActorTest {
         assertThat(flooded).isBetween(1, HELLOS / 5);
         gateway.tell(hello(2, 1));
         await().atMost(Duration.ofSeconds(60)).until(() -> handed.get() == flooded + 1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 1", "false, 5"})
+    void reportsCountOneByOneUnlessTheJournalTookNone(boolean journals, int heard) {
+        ReportSink sink =
+                (_, _) -> {
+                    handed.incrementAndGet();
+                    return journals
+                            ? CompletableFuture.completedFuture(new Receipt.Journaled(1, 0))
+                            : CompletableFuture.failedFuture(new IllegalStateException("away"));
+                };
+        var gateway =
+                kit.spawn(GatewayActor.create(fabric.signer(0), sink, InstantSource.fixed(NOW)));
+        gateway.tell(new GatewayActor.Believe(fabric.view()));
+        var report = new Reported(NOW, Hlc.ZERO, new Report.Gap(Report.Gap.Why.DISK, 1, Hlc.ZERO));
+        var batch = new ReportMessage.Batch(1, 1, 1, Collections.nCopies(2_000, report));
+
+        for (int sent = 1; sent <= 5; sent++) {
+            gateway.tell(new Arrived(hello(1, 0).from(), batch, SILENCE, done::incrementAndGet));
+            int all = sent;
+            await().until(() -> done.get() == all);
+        }
+
+        assertThat(handed).hasValue(heard);
     }
 
     /**

@@ -16,9 +16,10 @@ import org.junit.jupiter.api.Test;
 /** No unreported gap and no duplicate, whatever happens to network, process and disk (P7). */
 public abstract class OutboxContract {
     private static final OutboxSettings LARGE =
-            new OutboxSettings(1 << 20, 300, 4, Duration.ofMillis(500), Duration.ofSeconds(4));
+            new OutboxSettings(
+                    1 << 20, 300, 4, Duration.ofMillis(500), Duration.ofSeconds(4), false);
     private static final OutboxSettings SMALL =
-            new OutboxSettings(6_000, 300, 4, Duration.ofMillis(500), Duration.ofSeconds(4));
+            new OutboxSettings(6_000, 300, 4, Duration.ofMillis(500), Duration.ofSeconds(4), true);
 
     private static final int TICKS_AN_HOUR = 36_000;
 

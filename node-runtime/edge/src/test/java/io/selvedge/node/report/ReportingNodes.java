@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
 /** Nodes of a small fabric that report to its connector, which is the first of them. */
 public final class ReportingNodes implements AutoCloseable {
     private static final OutboxSettings SETTINGS =
-            new OutboxSettings(1 << 20, 1_090, 16, Duration.ofMillis(100), Duration.ofSeconds(1));
+            new OutboxSettings(
+                    1 << 20, 1_090, 16, Duration.ofMillis(100), Duration.ofSeconds(1), false);
     private static final int INTAKE_MAX = 1_000;
 
     private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load("fabric"));

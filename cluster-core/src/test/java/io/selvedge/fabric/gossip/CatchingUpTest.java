@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.fabric.gossip;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.fabric.gossip.Gossip.Nearness;
+import io.selvedge.fabric.trust.Subscriptions;
+import io.selvedge.model.RecordType;
+import io.selvedge.model.Scope;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * However much two differ, what they may send and cost each other leads to records, and not to ever
+ * new beginnings.
+ */
+class CatchingUpTest {
+    private static final Nearness HUB = new Nearness("s0", true);
+    private final Lone hub = new Lone(Subscriptions.ALL, GossipSettings.DEFAULT, 1);
+
+    /**
+     * Who was away: an edge compares services on a few shelves, the others a scope for each node.
+     */
+    enum Away {
+        EDGE,
+        AGENT,
+        HUB
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "EDGE, 10000, 100, 10",
+        "EDGE, 10000, 10000, 60",
+        "AGENT, 1000, 1000, 90",
+        "AGENT, 11000, 100, 20",
+        "HUB, 11000, 100, 10"
+    })
+    void p5_afterACut(Away who, int held, int changed, int secondsMax) {
+        var other =
+                new Lone(
+                        who == Away.EDGE
+                                ? Subscriptions.of(Scope.OfService.SHELVES)
+                                : Subscriptions.ALL,
+                        GossipSettings.DEFAULT,
+                        2);
+        other.on(records(who, held, 1));
+        hub.on(records(who, held, 1));
+        hub.on(records(who, changed, 2));
+        hub.meet(1, new Nearness("s1", who == Away.HUB));
+        other.on(
+                new Gossip.Neighbours(
+                        "s1", who == Away.AGENT, new TreeMap<>(Map.of(Lone.peer(1), HUB))));
+
+        for (int tick = 0; tick < 2 * secondsMax && differing(other) > 0; tick++) {
+            var fromHub = hub.tick();
+            var toHub = other.tick();
+            while (!fromHub.isEmpty() || !toHub.isEmpty()) {
+                var answers = deliver(toHub, hub);
+                toHub = deliver(fromHub, other);
+                fromHub = answers;
+            }
+        }
+
+        assertThat(differing(other)).isZero();
+    }
+
+    private long differing(Lone other) {
+        var all = hub.gossip.records();
+        return all.scopes().stream()
+                .filter(scope -> !all.digest(scope).equals(other.gossip.records().digest(scope)))
+                .count();
+    }
+
+    private static List<Gossip.Effect> deliver(List<Gossip.Effect> effects, Lone to) {
+        return effects.stream()
+                .flatMap(effect ->
+                        effect instanceof Gossip.Send(_, var message)
+                                ? to.receive(Lone.peer(1), message).stream()
+                                : Stream.empty())
+                .toList();
+    }
+
+    private static Gossip.Published records(Away who, int count, int version) {
+        return new Gossip.Published(
+                IntStream.range(0, count)
+                        .mapToObj(number ->
+                                Lone.record(
+                                        who == Away.EDGE
+                                                ? Scope.OfService.of("shop/s" + number)
+                                                : new Scope.OfNode(Lone.peer(number)),
+                                        1,
+                                        Lone.peer(number),
+                                        version,
+                                        RecordType.SERVICE_SPEC,
+                                        200))
+                        .toList());
+    }
+}
