@@ -18,11 +18,18 @@ final class FloodCommand extends BenchmarkCommand {
             description = "Datagrams a second (default: ${DEFAULT-VALUE}).")
     private int rate = 6_000;
 
+    @Option(
+            names = "--first",
+            paramLabel = "KIND",
+            description =
+                    "What the flood begins with: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE}).")
+    private Flooder.Kind first = Flooder.Kind.PUSH;
+
     @Override
     Benchmark benchmark(Checkout current, Progress progress) {
         if (rate < 1) {
             throw new IllegalArgumentException("--rate must be 1 or more");
         }
-        return new FloodedConnector(current.file("examples/demo"), rate, progress);
+        return new FloodedConnector(current.file("examples/demo"), rate, first, progress);
     }
 }

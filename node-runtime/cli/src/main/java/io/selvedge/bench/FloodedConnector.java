@@ -23,16 +23,20 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.DoubleStream;
 
 /**
  * The demo's connector while a {@link Flooder} runs on one edge: what all its processes spend more,
  * and how much later another edge hears of a change.
+ *
+ * @param first the kind that meets a connector which has slowed nothing yet
  */
-record FloodedConnector(Path manifests, int rate, Progress progress) implements Benchmark {
+record FloodedConnector(Path manifests, int rate, Flooder.Kind first, Progress progress)
+        implements Benchmark {
     private static final String NAME = "bench";
     private static final String HOSTILE = "edge3";
     private static final Duration SETTLING = Duration.ofSeconds(20);
-    private static final Duration WATCHED = Duration.ofSeconds(6);
+    private static final Duration WATCHED = Duration.ofSeconds(10);
     private static final int CHANGES = 10;
 
     @Override
@@ -51,26 +55,24 @@ record FloodedConnector(Path manifests, int rate, Progress progress) implements 
         var connector = NetworkProcesses.of(lab.netns("cloud1"));
         double usual = changes(lab).getFirst();
         Await.pass(SETTLING);
-        double idle = spent(connector);
+        // The least of several: a JVM that has just started still compiles.
+        double idle = DoubleStream.generate(() -> spent(connector)).limit(5).min().orElseThrow();
         var figures = new ArrayList<Figure>();
         var delays = new ArrayList<Double>();
         // In two rounds, or what the authority does after a change would count as the flood's.
+        figures.add(
+                new Figure(
+                        "onset",
+                        "more in the first %d s: %s".formatted(WATCHED.toSeconds(), name(first)),
+                        Unit.MILLISECONDS,
+                        spent(lab, connector, first) - idle));
         for (var kind : Flooder.Kind.values()) {
-            var name = kind.name().toLowerCase(Locale.ROOT);
-            var flooder = flood(lab, kind);
-            try {
-                if (figures.isEmpty()) {
-                    figures.addAll(onset(lab, connector, idle));
-                }
-                figures.add(
-                        new Figure(
-                                name,
-                                "more from then on: " + name,
-                                Unit.MILLISECONDS,
-                                spent(connector) - idle));
-            } finally {
-                flooder.destroyForcibly();
-            }
+            figures.add(
+                    new Figure(
+                            name(kind),
+                            "more from then on: " + name(kind),
+                            Unit.MILLISECONDS,
+                            spent(lab, connector, kind) - idle));
         }
         for (var kind : Flooder.Kind.values()) {
             var flooder = flood(lab, kind);
@@ -91,29 +93,22 @@ record FloodedConnector(Path manifests, int rate, Progress progress) implements 
         return figures;
     }
 
-    /** Until its tunnel is slowed; nothing of a flood that is too thin for that. */
-    private static List<Figure> onset(Lab lab, NetworkProcesses connector, double idle) {
-        var before = connector.time();
-        long start = System.nanoTime();
-        if (!Await.until(
-                Duration.ofMinutes(1),
-                () ->
-                        lab.process("cloud1").logTail(50).stream()
-                                .anyMatch(line -> line.contains(" floods, ")))) {
-            return List.of();
+    private double spent(Lab lab, NetworkProcesses connector, Flooder.Kind kind)
+            throws IOException {
+        var flooder = flood(lab, kind);
+        try {
+            return spent(connector);
+        } finally {
+            flooder.destroyForcibly();
         }
-        double seconds = (System.nanoTime() - start) / 1e9;
-        return List.of(
-                new Figure("slowed", "its tunnel is slowed after", Unit.SECONDS, seconds),
-                new Figure(
-                        "onset",
-                        "  more processor time until then, in all",
-                        Unit.SECONDS,
-                        (connector.time().minus(before).toMillis() - idle * seconds) / 1e3));
+    }
+
+    private static String name(Flooder.Kind kind) {
+        return kind.name().toLowerCase(Locale.ROOT);
     }
 
     private Process flood(Lab lab, Flooder.Kind kind) throws IOException {
-        progress.print("%d a second: %s".formatted(rate, kind.name().toLowerCase(Locale.ROOT)));
+        progress.print("%d a second: %s".formatted(rate, name(kind)));
         var command =
                 Jvm.of(
                         Flooder.class.getName(),

@@ -25,6 +25,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.DatagramChannel;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -37,9 +38,14 @@ final class Flooder {
     /** More than a node remembers to have proven. */
     private static final int DIFFERENT = 1_500;
 
+    /** Above all that the node, or a former flood, has used. */
+    @SuppressWarnings("TimeInStaticInitializer") // a process is one flood
+    private static final long EPOCH = Instant.now().getEpochSecond();
+
+    private static final int REPORTS = 32;
     private static final Scope FABRIC = new Scope.Fabric();
 
-    /** All that a connector reads. A hello ends the epoch that batches are of, so it comes last. */
+    /** All that a connector reads. */
     enum Kind {
         SUMMARY,
         AGREED,
@@ -85,7 +91,7 @@ final class Flooder {
     private static Bytes datagram(Identity self, Kind kind, int number) {
         var brief = hash(GossipMessage.SHORT_SIZE, number);
         var hash = hash(GossipMessage.HASH_SIZE, number);
-        var version = new Version(9, number);
+        var version = new Version(EPOCH, number);
         Function<GossipMessage, Bytes> gossip =
                 message -> SignedDatagram.seal(self.signer(), message);
         Function<ReportMessage, Bytes> report =
@@ -120,20 +126,7 @@ final class Flooder {
                                     FABRIC,
                                     List.of(Sha256.of(self.records().getFirst().slot()), hash)));
             case DETOUR -> gossip.apply(new GossipMessage.Detour());
-            case BATCH ->
-                    report.apply(
-                            new ReportMessage.Batch(
-                                    1,
-                                    number,
-                                    number,
-                                    List.of(
-                                            new Reported(
-                                                    Instant.now(),
-                                                    Hlc.ZERO,
-                                                    new Report.Gap(
-                                                            Report.Gap.Why.NO_ROOM,
-                                                            1,
-                                                            Hlc.ZERO)))));
+            case BATCH -> report.apply(batch(number));
             case HELLO -> report.apply(new ReportMessage.Hello(number, 0));
         };
     }
@@ -163,5 +156,19 @@ final class Flooder {
 
     private static InetSocketAddress at(NodeGrant node, int port) {
         return new InetSocketAddress(node.fabricAddress().toString(), port);
+    }
+
+    /**
+     * Full, and news to the journal whichever were lost before it: until the flood begins to repeat
+     * itself.
+     */
+    private static ReportMessage batch(int number) {
+        long first = (long) number * REPORTS;
+        var report =
+                new Reported(
+                        Instant.now(),
+                        Hlc.ZERO,
+                        new Report.Gap(Report.Gap.Why.NO_ROOM, 1, Hlc.ZERO));
+        return new ReportMessage.Batch(EPOCH, first, first, Collections.nCopies(REPORTS, report));
     }
 }
