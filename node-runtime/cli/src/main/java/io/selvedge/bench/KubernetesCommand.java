@@ -23,8 +23,15 @@ final class KubernetesCommand extends BenchmarkCommand {
                     "Edges that are off, and as many Services of ten pods (default: ${DEFAULT-VALUE}).")
     private int nodes = 1_000;
 
+    @Option(
+            names = "--beside-edges",
+            description =
+                    "Have the lab's four edges share the processors while the cloud node starts.")
+    private boolean besideEdges;
+
     @Override
     Benchmark benchmark(Checkout current, Progress progress) {
-        return new LargeCluster(current.file("examples/demo"), new Crowd(nodes), progress);
+        return new LargeCluster(
+                current.file("examples/demo"), new Crowd(nodes), besideEdges, progress);
     }
 }

@@ -32,14 +32,25 @@ import org.jspecify.annotations.Nullable;
 /**
  * The demo's lab, whose cloud node starts and finds a {@link Crowd} wanted: by a folder, then by a
  * real API server. It is their connector too. Changes count from the start of kubectl.
+ *
+ * @param besideEdges whether the JVMs of the four real edges run during that start, on the same
+ *     processors
  */
-record LargeCluster(Path manifests, Crowd crowd, Progress progress) implements Benchmark {
+record LargeCluster(Path manifests, Crowd crowd, boolean besideEdges, Progress progress)
+        implements Benchmark {
     private static final String NAME = "bench";
     private static final String CLOUD = "cloud1";
+    private static final List<String> EDGES = List.of("edge1", "edge2", "edge3", "edge4");
     private static final Duration PATIENCE = Duration.ofMinutes(5);
     private static final Duration SETTLING = Duration.ofSeconds(30);
+
+    /**
+     * After a member has left, or what five nodes still do about that would count as its joining.
+     */
+    private static final Duration APART = Duration.ofSeconds(3);
+
     private static final int NODE_CHANGES = 100;
-    private static final int COMMUNITY_CHANGES = 10;
+    private static final int COMMUNITY_CHANGES = 20;
     private static final Pattern RECORDS = Pattern.compile("(?m)^selvedge_records (\\d+)");
 
     @Override
@@ -92,8 +103,10 @@ record LargeCluster(Path manifests, Crowd crowd, Progress progress) implements B
     }
 
     private double start(Checkout build, Lab lab) throws IOException {
-        long all = records() + crowd.records();
+        long all = records(CLOUD) + crowd.records();
+        var resting = besideEdges ? List.<String>of() : EDGES;
         build.selvedge("lab", "--lab", NAME, "kill", CLOUD);
+        resting.forEach(edge -> build.selvedge("lab", "--lab", NAME, "kill", edge));
         var config = LabSession.authorityConfig(NAME);
 
         crowd.register(new RegistrationsFolder(config.resolveSibling("authority/registrations")));
@@ -113,19 +126,26 @@ record LargeCluster(Path manifests, Crowd crowd, Progress progress) implements B
                         () -> {
                             Await.pass(
                                     Duration.ofSeconds(1)); // Asking costs it a look at its filter.
-                            return records() >= all;
+                            return records(CLOUD) >= all;
                         });
         progress.print("all is signed after %.0f s".formatted(seconds));
+        resting.forEach(edge -> build.selvedge("lab", "--lab", NAME, "start", edge));
+        if (!Await.until(
+                PATIENCE, () -> EDGES.stream().allMatch(edge -> records(edge) > crowd.size()))) {
+            throw new LabException("the edges lack Services after " + PATIENCE);
+        }
         return seconds;
     }
 
-    private static long records() {
+    private static long records(String node) {
         try {
-            var said = new LineClient(LabSession.authoritySocket(NAME), PATIENCE).ask("metrics");
+            var said =
+                    new LineClient(LabSession.socket(NAME, node).orElseThrow(), PATIENCE)
+                            .ask("metrics");
             var found = RECORDS.matcher(new String(said, StandardCharsets.UTF_8));
             return found.find() ? Long.parseLong(found.group(1)) : 0;
         } catch (IOException ended) {
-            throw new LabException("the cloud node does not answer: " + ended, ended);
+            throw new LabException(node + " does not answer: " + ended, ended);
         }
     }
 
@@ -146,6 +166,7 @@ record LargeCluster(Path manifests, Crowd crowd, Progress progress) implements B
 
     private static double changeCommunity(Lab lab) {
         seconds(() -> setMembers(lab, "beijing.edge1, beijing.edge4"), () -> ends(lab).isEmpty());
+        Await.pass(APART);
         return seconds(
                 () -> setMembers(lab, "beijing.edge1, beijing.edge2, beijing.edge4"),
                 () ->
