@@ -4,67 +4,43 @@ package io.selvedge.bench;
 
 import io.selvedge.authority.RegistrationsFolder;
 import io.selvedge.bench.Figure.Unit;
-import io.selvedge.driver.ipsec.Charon;
-import io.selvedge.driver.ipsec.CharonIpsec;
-import io.selvedge.driver.ipsec.CharonSettings;
-import io.selvedge.driver.ipsec.Esp;
 import io.selvedge.driver.ipsec.OwnIkeKey;
 import io.selvedge.fabric.record.Statement;
 import io.selvedge.lab.Await;
-import io.selvedge.lab.Exec;
 import io.selvedge.lab.Interruptible;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.LabSession;
-import io.selvedge.lab.Netns;
 import io.selvedge.lab.Progress;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.node.store.RecordFile;
-import io.selvedge.paths.Association;
-import io.selvedge.plan.Diff;
-import io.selvedge.plan.IpsecResource;
 import io.selvedge.plan.IpsecResource.Connection;
-import io.selvedge.plan.Planned;
-import io.selvedge.plan.Reason;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
- * One IKE daemon plays a {@link Crowd} behind one address, each edge with its own key, and its
- * kernel answers their probes. The connector is one without the authority, and the other is off: so
- * all that its JVM does and holds is for the tunnels.
+ * A {@link Crowd} of {@link PlayedSite}s comes to a connector. The connector is one without the
+ * authority, and the other is off: so all that its JVM does and holds is for the tunnels.
  */
 record ManyTunnels(Path manifests, Crowd crowd, Progress progress) implements Benchmark {
     private static final String NAME = "bench";
     private static final String CONNECTOR = "cloud2";
     private static final IpAddress CONNECTORS = IpAddress.parse("10.99.2.2");
 
-    /**
-     * The crowd's, which it is told: to find it, its daemon would read all routes for each tunnel.
-     */
-    private static final IpAddress OUTSIDE = IpAddress.parse("10.99.2.200");
-
-    private static final Netns PLAYER = new Netns("selv-" + NAME + "-crowd");
     private static final Duration PATIENCE = Duration.ofMinutes(8);
 
     private static final Duration AGAIN = Duration.ofSeconds(2);
-
-    /**
-     * Beginnings under way: one daemon that plays all has no time for more, and drowns in its own
-     * repeats.
-     */
-    private static final int AT_ONCE = 150;
 
     @Override
     public List<Figure> measure(Checkout build) {
@@ -95,27 +71,20 @@ record ManyTunnels(Path manifests, Crowd crowd, Progress progress) implements Be
         var data = lab.files().resolve("nodes").resolve(CONNECTOR).resolve("data");
         var said = granted(data);
         lab.process("cloud1").kill();
-        var connections = connections(said);
-        plug(lab, connections);
-        var charon =
-                new Charon(
-                        new CharonSettings(
-                                lab.files().resolve("crowd"),
-                                Path.of("/usr/sbin/charon-systemd"),
-                                PLAYER.command(List.of())),
-                        Esp.AUTO);
-        try (var player = new CharonIpsec(charon, keys)) {
-            load(player, keys, connections);
-            progress.print(
-                    "all stand for the first time after %.0f s"
-                            .formatted(connect(player, connections)));
+        var sites = sites(lab, connections(said), keys);
+        try {
+            for (var site : sites) {
+                site.begin();
+            }
+            progress.print("all stand for the first time after %.0f s".formatted(connect(sites)));
             long full = lab.process(CONNECTOR).residentMiB();
-            charon.stop();
-            load(player, keys, connections);
+            for (var site : sites) {
+                site.begin();
+            }
             var jvm = process(lab.process(CONNECTOR).pid().orElseThrow());
             var before = jvm.time();
             ProcessHandle.of(daemon(data)).ifPresent(ProcessHandle::destroyForcibly);
-            double seconds = connect(player, connections);
+            double seconds = connect(sites);
             return List.of(
                     new Figure(
                             "again",
@@ -139,6 +108,8 @@ record ManyTunnels(Path manifests, Crowd crowd, Progress progress) implements Be
                             1_024.0
                                     * (Math.max(full, lab.process(CONNECTOR).residentMiB()) - empty)
                                     / crowd.size()));
+        } finally {
+            sites.forEach(PlayedSite::close);
         }
     }
 
@@ -182,74 +153,48 @@ record ManyTunnels(Path manifests, Crowd crowd, Progress progress) implements Be
                     var own = new TreeSet<>(edge.podCidrs());
                     own.add(edge.fabricAddress().asCidr());
                     return new Connection(
-                                    edge.name(),
-                                    edge.ikeKey(),
-                                    CONNECTOR,
-                                    connector.ikeKey(),
-                                    List.of(CONNECTORS),
-                                    Connection.IKE_PORT,
-                                    true,
-                                    own,
-                                    wide)
-                            .between(OUTSIDE, List.of(CONNECTORS));
+                            edge.name(),
+                            edge.ikeKey(),
+                            CONNECTOR,
+                            connector.ikeKey(),
+                            List.of(CONNECTORS),
+                            Connection.IKE_PORT,
+                            true,
+                            own,
+                            wide);
                 })
                 .toList();
     }
 
-    private static void plug(Lab lab, List<Connection> connections) {
-        var box = lab.netns("box-" + CONNECTOR).name();
-        Exec.must(List.of("ip", "netns", "add", PLAYER.name()), "");
-        Exec.must(
-                List.of("ip", "-n", box, "-batch", "-"),
-                "link add crowd master lan up type veth peer name eth0 netns %s\n"
-                        .formatted(PLAYER.name()));
-        var addresses =
-                connections.stream()
-                        .flatMap(each -> each.localSelectors().stream())
-                        .map(cidr -> Objects.requireNonNullElse(cidr.probe(), cidr.base()))
-                        .map(address -> "address add " + address + "/32 dev own\n");
-        Exec.must(
-                List.of("ip", "-n", PLAYER.name(), "-batch", "-"),
-                addresses.collect(
-                        Collectors.joining(
-                                "",
-                                "link set lo up\nlink set eth0 up\naddress add 10.99.2.200/24 dev eth0\nlink add own up type bridge\n",
-                                "")));
-    }
-
-    private static void load(CharonIpsec player, List<OwnIkeKey> keys, List<Connection> connections)
-            throws IOException {
-        var wanted = new TreeMap<String, Planned<IpsecResource>>();
-        Stream.<IpsecResource>concat(
-                        keys.stream().map(key -> new IpsecResource.OwnKey(key.publicKey())),
-                        connections.stream())
-                .forEach(resource ->
-                        wanted.put(
-                                resource.key(),
-                                new Planned<>(resource, new Reason("played", List.of()))));
-        player.apply(Diff.between(player.observe(), wanted));
+    private static List<PlayedSite> sites(
+            Lab lab, List<Connection> connections, List<OwnIkeKey> keys) {
+        var sites = new ArrayList<PlayedSite>();
+        for (var some :
+                connections.stream().gather(Gatherers.windowFixed(PlayedSite.EDGES)).toList()) {
+            var own = some.stream().map(Connection::localKey).collect(Collectors.toSet());
+            sites.add(
+                    new PlayedSite(
+                            lab,
+                            "crowd" + sites.size(),
+                            lab.netns("box-" + CONNECTOR),
+                            IpAddress.parse("10.99.2." + (100 + sites.size())),
+                            some,
+                            keys.stream().filter(key -> own.contains(key.publicKey())).toList()));
+        }
+        return sites;
     }
 
     /** Begins what is missing until all stand; in seconds. */
-    private double connect(CharonIpsec player, List<Connection> connections) {
+    private double connect(List<PlayedSite> sites) throws IOException {
         long start = System.nanoTime();
         for (; System.nanoTime() - start < PATIENCE.toNanos(); Await.pass(AGAIN)) {
-            try {
-                var all = player.associations();
-                long standing = all.stream().filter(each -> !each.children().isEmpty()).count();
-                progress.print("%d stand".formatted(standing));
-                if (standing >= connections.size()) {
-                    return (System.nanoTime() - start) / 1e9;
-                }
-                var begun = all.stream().map(Association::connection).collect(Collectors.toSet());
-                long room = AT_ONCE - (all.size() - standing);
-                for (var connection : connections) {
-                    if (!begun.contains(connection.name()) && room-- > 0) {
-                        player.initiate(connection);
-                    }
-                }
-            } catch (IOException busy) {
-                progress.print("the crowd's daemon: " + busy.getMessage());
+            long standing = 0;
+            for (var site : sites) {
+                standing += site.connect();
+            }
+            progress.print("%d stand".formatted(standing));
+            if (standing >= crowd.size()) {
+                return (System.nanoTime() - start) / 1e9;
             }
         }
         throw new LabException("not all stand after " + PATIENCE);
