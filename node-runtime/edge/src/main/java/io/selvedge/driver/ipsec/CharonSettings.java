@@ -151,6 +151,9 @@ public record CharonSettings(
           cookie_threshold = 500
           cookie_threshold_ip = 200
           block_threshold = 400
+          # When a crowd comes, some repeat their first message: else it would wait in one line with
+          # dead peer detection and VICI, until standing tunnels and the daemon were taken for dead.
+          init_limit_job_load = 16
           # Else a connector reads all routes for each association, whenever any route changes.
           process_route = %s
           plugins {
