@@ -47,10 +47,13 @@ public final class Proofs {
 
         static final Trials NONE = new Trials(0, Proof.NEVER, 0);
 
-        /** A way that was dead begins anew: what was lost meanwhile says nothing of it. */
+        /**
+         * A way that was dead, or not there yet, begins anew: what was lost meanwhile says nothing
+         * of it.
+         */
         Trials and(boolean miss, long now) {
-            if (!miss && inARow() >= MISSED_DEAD) {
-                return NONE.and(false, now);
+            if (!miss && (inARow() >= MISSED_DEAD || provenAt == Proof.NEVER)) {
+                return new Trials(0, now, now);
             }
             return new Trials((missed << 1 | (miss ? 1 : 0)) & ALL, miss ? provenAt : now, now);
         }

@@ -19,7 +19,7 @@ class ProofsTest {
         proofs.missed(PEER, 1);
         assertThat(proofs.of(PEER, 10).health()).isEqualTo(Health.UNKNOWN);
         proofs.answered(PEER, 2);
-        assertThat(proofs.of(PEER, 10)).isEqualTo(new Proofs.Proof(Health.CARRIES, 2, 1));
+        assertThat(proofs.of(PEER, 10)).isEqualTo(new Proofs.Proof(Health.CARRIES, 2, 0));
     }
 
     @Test
