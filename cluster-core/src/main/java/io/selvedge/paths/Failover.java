@@ -40,6 +40,7 @@ final class Failover {
     static final long PATIENCE_MILLIS = 3_000;
 
     private final ConnectorWatch watch = new ConnectorWatch();
+    private final ForwardingWatch forwarding = new ForwardingWatch();
     private final Transits transits = new Transits();
     private final Map<String, Course> courses = new HashMap<>();
     private SortedSet<IpAddress> watched = new TreeSet<>();
@@ -61,6 +62,10 @@ final class Failover {
         watch.missed(connector, now);
     }
 
+    void podsProbed(IpAddress connector, boolean answered, long now) {
+        forwarding.probed(connector, answered, watch.isSound(connector, 0, now));
+    }
+
     /**
      * @param connectors those with a second child, best first
      */
@@ -72,10 +77,12 @@ final class Failover {
             List<PathAction> actions) {
         transits.look(connectors, plan, observed, now);
         courses.keySet().retainAll(connectors.stream().map(PeerPlan::name).toList());
+        forwarding.retain(connectors.stream().map(PeerPlan::address).toList());
         var standing = new TreeSet<IpAddress>();
         for (var connector : connectors) {
             var tunnels = Tunnels.with(connector, observed);
-            if (!end(connector, tunnels, now, actions) && tunnels.stand()) {
+            if (!end(connector, fault(connector, connectors), tunnels, now, actions)
+                    && tunnels.stand()) {
                 standing.add(connector.address());
             }
         }
@@ -89,15 +96,33 @@ final class Failover {
                         standing.contains(connector.address())
                                 && (stranded
                                         || transits.stands(connector)
-                                        || isProven(connector, plan, now)),
+                                        || (isProven(connector, plan, now)
+                                                && !isBlocked(connector, connectors))),
                 now,
                 actions);
         transits.choose(connectors, now, actions);
         tell(connectors, now);
     }
 
+    private @Nullable String fault(PeerPlan connector, List<PeerPlan> all) {
+        return isBlocked(connector, all)
+                ? "it forwards nothing, while another connector does"
+                : watch.fault(connector.address());
+    }
+
+    private boolean isBlocked(PeerPlan connector, List<PeerPlan> all) {
+        return forwarding.isBlocked(
+                connector.address(),
+                all.stream().filter(transits::stands).map(PeerPlan::address).toList());
+    }
+
     /** Ends the tunnels to a connector at fault; false when it is not. */
-    private boolean end(PeerPlan connector, Tunnels tunnels, long now, List<PathAction> actions) {
+    private boolean end(
+            PeerPlan connector,
+            @Nullable String fault,
+            Tunnels tunnels,
+            long now,
+            List<PathAction> actions) {
         boolean holds = transits.stands(connector);
         var known = courses.get(connector.name());
         var course =
@@ -105,7 +130,6 @@ final class Failover {
                         ? known
                         : new Course(holds, now, known == null ? PROOF_MILLIS : known.proof());
         courses.put(connector.name(), course);
-        var fault = watch.fault(connector.address());
         if (!holds
                 || fault == null
                 || (!watch.isHeard(connector.address())

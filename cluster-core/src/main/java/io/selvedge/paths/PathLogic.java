@@ -254,6 +254,11 @@ public final class PathLogic {
         relays.failover().missed(connector, now);
     }
 
+    /** Notes what became of a probe that went to a connector as pods' packets do. */
+    public void podsProbed(IpAddress connector, boolean answered, long now) {
+        relays.failover().podsProbed(connector, answered, now);
+    }
+
     /** Notes an answer of one of {@link Errands#reflectors}; true when the next step is due now. */
     public boolean reflected(Reflection seen) {
         return mappings.reflected(seen);

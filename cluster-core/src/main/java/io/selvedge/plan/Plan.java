@@ -41,6 +41,16 @@ public record Plan(
         peers = Collections.unmodifiableSortedMap(peers);
     }
 
+    /** Whether a machine that holds the other holds this one, for whatever reasons. */
+    public boolean asksTheSameAs(Plan other) {
+        return ip.keySet().equals(other.ip.keySet())
+                && filter.keySet().equals(other.filter.keySet())
+                && cni.keySet().equals(other.cni.keySet())
+                && relay.keySet().equals(other.relay.keySet())
+                && direct.keySet().equals(other.direct.keySet())
+                && cloud.equals(other.cloud);
+    }
+
     /** With the same tunnels. */
     Plan with(
             SortedMap<String, Planned<IpResource>> otherIp,

@@ -88,6 +88,69 @@ class ConnectorFailoverTest {
     }
 
     @Test
+    void n7_aConnectorThatForwardsNothingIsLeftUntilItDoesAgain() {
+        var edge = settled();
+        Predicate<String> other = Predicate.not(edge.best()::equals);
+        forward(edge, 10_000, ALL);
+
+        forward(edge, 2_500, other);
+        assertThat(edge.takes()).isNotIn(edge.best(), "none");
+
+        var count = new AtomicInteger();
+        forward(edge, 600_000, other.and(_ -> count.incrementAndGet() % 3 != 0));
+        assertThat(edge.done())
+                .as("though the other loses some")
+                .noneMatch(PathAction.Widen.class::isInstance)
+                .filteredOn(PathAction.Terminate.class::isInstance)
+                .hasSize(1);
+
+        forward(edge, 6_000, ALL);
+        assertThat(edge.takes()).isEqualTo(edge.best());
+    }
+
+    @Test
+    void n7_aConnectorThatReturnsAndForwardsNothingIsNotTakenBack() {
+        var edge = settled();
+        Predicate<String> other = Predicate.not(edge.best()::equals);
+        run(edge, 1_000, other, other);
+
+        forward(edge, 60_000, other);
+
+        assertThat(edge.done())
+                .anyMatch(PathAction.Initiate.class::isInstance)
+                .noneMatch(PathAction.Widen.class::isInstance);
+    }
+
+    @Test
+    void n7_aFirewallOfTheEdgeCondemnsNobody() {
+        var edge = settled();
+        forward(edge, 10_000, ALL);
+        forward(edge, 60_000, _ -> false);
+        edge.probePods(now, edge.best()::equals);
+        run(edge, 2_000, ALL, ALL);
+
+        assertThat(edge.done()).isEmpty();
+    }
+
+    @Test
+    void n7_aConnectorThatForwardsNothingIsBetterThanNone() {
+        var edge = settled();
+        forward(edge, 20_000, Predicate.not(edge.best()::equals));
+        assertThat(edge.takes()).isNotEqualTo(edge.best());
+
+        run(edge, 10_000, edge.best()::equals, edge.best()::equals);
+
+        assertThat(edge.takes()).isEqualTo(edge.best());
+    }
+
+    private void forward(PlayedEdge edge, long millis, Predicate<String> forwards) {
+        for (long end = now + millis; now < end; now += PlayedEdge.STEP) {
+            edge.probePods(now, forwards);
+            edge.step(now, ALL, ALL);
+        }
+    }
+
+    @Test
     void n7_anUplinkThatIsCutOrLosesMuchCondemnsNobody() {
         var edge = settled();
         run(edge, 15_000, _ -> false, _ -> false);

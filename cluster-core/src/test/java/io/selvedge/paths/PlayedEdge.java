@@ -78,6 +78,13 @@ final class PlayedEdge {
         }
     }
 
+    /** One round of probes as pods' packets go. */
+    void probePods(long now, Predicate<String> forwards) {
+        plan.peers()
+                .values()
+                .forEach(peer -> logic.podsProbed(peer.address(), forwards.test(peer.name()), now));
+    }
+
     private void act(PathAction action) {
         done.add(action);
         var peer =

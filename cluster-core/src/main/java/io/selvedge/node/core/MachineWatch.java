@@ -3,6 +3,7 @@
 package io.selvedge.node.core;
 
 import io.selvedge.model.Backoff;
+import io.selvedge.node.core.NodeEffect.Pass;
 import io.selvedge.plan.Plan;
 import java.time.Duration;
 import java.util.function.Consumer;
@@ -23,7 +24,10 @@ final class MachineWatch {
     /** The plan that the last pass reached; whatever differs from it was changed by others. */
     private @Nullable Plan whole;
 
-    private boolean busy;
+    /** The one that is under way. */
+    private @Nullable Pass pass;
+
+    private boolean doubted;
     private boolean due;
 
     MachineWatch(Duration interval, Backoff backoff, Consumer<NodeEffect> effects) {
@@ -43,20 +47,28 @@ final class MachineWatch {
     void want(Plan plan) {
         if (!plan.equals(wanted)) {
             wanted = plan;
-            look();
+            begin();
         }
     }
 
     /** Now, or as soon as the pass that is under way has ended. */
     void look() {
+        doubted = true;
+        begin();
+    }
+
+    private void begin() {
         var plan = wanted;
-        due = busy;
-        if (busy || plan == null) {
+        due = pass != null;
+        if (due || plan == null) {
             return;
         }
-        busy = true;
-        boolean drift = plan.equals(whole);
-        effects.accept(new NodeEffect.Reconcile(plan, drift));
+        pass =
+                whole == null || !plan.asksTheSameAs(whole)
+                        ? Pass.CHANGE
+                        : doubted ? Pass.DRIFT : Pass.REASONS;
+        doubted = false;
+        effects.accept(new NodeEffect.Reconcile(plan, pass));
     }
 
     /** True when it held another plan before. */
@@ -85,10 +97,13 @@ final class MachineWatch {
     }
 
     private void ended(Duration pause) {
-        busy = false;
+        // One that looked at nothing puts off no look.
+        boolean counts = pass != Pass.REASONS || whole == null;
+        pass = null;
         if (due) {
-            look();
-        } else {
+            begin();
+        }
+        if (counts && (pass == null || pass == Pass.REASONS)) {
             effects.accept(new NodeEffect.LookAfter(pause));
         }
     }

@@ -142,6 +142,8 @@ public final class NodeCore {
             case NodeInput.LookDue _ -> machine.look();
             case NodeInput.PathLimited(var peer, var mtu) ->
                     effects.add(new NodeEffect.LimitPath(peer, mtu));
+            case NodeInput.ForwardingProbed(var connector, var answered) ->
+                    effects.add(new NodeEffect.JudgeConnector(connector, answered));
             case NodeInput.PathsSeen seen -> see(seen);
             case NodeInput.Detoured(var peer) -> effects.add(new NodeEffect.TellDetour(peer));
             case NodeInput.DetourHeard(var peer) -> effects.add(new NodeEffect.DoubtPath(peer));

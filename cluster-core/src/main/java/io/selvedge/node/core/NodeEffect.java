@@ -28,10 +28,20 @@ public sealed interface NodeEffect {
     /**
      * For the machine: one pass of the reconciler. It ends with {@link NodeInput.MachineHolds} or
      * {@link NodeInput.MachineFailed}, and none begins before it has ended.
-     *
-     * @param drift whether the machine held this plan, so that any difference is tampering
      */
-    record Reconcile(Plan plan, boolean drift) implements NodeEffect {}
+    record Reconcile(Plan plan, Pass kind) implements NodeEffect {}
+
+    /** What a pass is for. */
+    enum Pass {
+        /** The machine has not held this plan yet. */
+        CHANGE,
+        /** It has, so any difference is tampering. */
+        DRIFT,
+        /**
+         * It holds the same for other reasons, and nobody doubts that: there is nothing to look at.
+         */
+        REASONS
+    }
 
     /** {@link NodeInput.LookDue} is to come after this pause; a later one takes its place. */
     record LookAfter(Duration pause) implements NodeEffect {}
@@ -76,6 +86,9 @@ public sealed interface NodeEffect {
 
     /** For the paths: larger packets than these do not pass to a peer; 0 when all do. */
     record LimitPath(IpAddress peer, int mtu) implements NodeEffect {}
+
+    /** For the paths: what {@link NodeInput.ForwardingProbed} says. */
+    record JudgeConnector(IpAddress connector, boolean answered) implements NodeEffect {}
 
     /** For gossip and reports: the machine has this address, datagrams can be sent from it. */
     record Bind(IpAddress address) implements NodeEffect {}

@@ -62,6 +62,9 @@ public sealed interface NodeInput {
     /** The largest packet that passes to a peer was found; 0 when the device's own does. */
     record PathLimited(IpAddress peer, int mtu) implements NodeInput {}
 
+    /** A probe that one of several connectors had to forward, by that one's fabric address. */
+    record ForwardingProbed(IpAddress connector, boolean answered) implements NodeInput {}
+
     /** Which addresses of {@link io.selvedge.plan.CloudPlan#connector} answer no more. */
     record ConnectorSilent(Set<IpAddress> addresses) implements NodeInput {
         public ConnectorSilent {

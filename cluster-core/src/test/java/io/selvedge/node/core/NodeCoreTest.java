@@ -14,6 +14,7 @@ import io.selvedge.model.Report;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
+import io.selvedge.node.core.NodeEffect.Pass;
 import io.selvedge.paths.Association;
 import io.selvedge.paths.Observed;
 import io.selvedge.paths.PeerPath;
@@ -51,7 +52,8 @@ class NodeCoreTest {
     void whatIsBelievedLeadsToAPlanForTheMachine() {
         assertThat(core.on(new NodeInput.Believed(pair)))
                 .contains(
-                        new NodeEffect.Reconcile(plan(pair), false), new NodeEffect.Believe(pair));
+                        new NodeEffect.Reconcile(plan(pair), Pass.CHANGE),
+                        new NodeEffect.Believe(pair));
         assertThat(core.planned()).isEqualTo(plan(pair));
         assertThat(core.held()).isNull();
     }
@@ -89,14 +91,14 @@ class NodeCoreTest {
         assertThat(passes(core.on(new NodeInput.Believed(pair)))).isEmpty();
         assertThat(passes(core.on(new NodeInput.Believed(three)))).isEmpty();
         assertThat(passes(core.on(new NodeInput.MachineHolds(plan(alone)))))
-                .containsExactly(new NodeEffect.Reconcile(plan(three), false));
+                .containsExactly(new NodeEffect.Reconcile(plan(three), Pass.CHANGE));
     }
 
     @Test
     void whatStandsIsLookedAtEveryIntervalAndADifferenceIsDrift() {
         hold(pair);
         assertThat(core.on(new NodeInput.LookDue()))
-                .containsExactly(new NodeEffect.Reconcile(plan(pair), true));
+                .containsExactly(new NodeEffect.Reconcile(plan(pair), Pass.DRIFT));
         assertThat(core.on(new NodeInput.MachineHolds(plan(pair))))
                 .containsExactly(new NodeEffect.LookAfter(INTERVAL));
     }
@@ -125,7 +127,7 @@ class NodeCoreTest {
                         new NodeEffect.Bind(Fabrics.fabricAddress(1)),
                         new NodeEffect.LookAfter(SECOND));
         assertThat(core.on(new NodeInput.LookDue()))
-                .containsExactly(new NodeEffect.Reconcile(plan(pair), false));
+                .containsExactly(new NodeEffect.Reconcile(plan(pair), Pass.CHANGE));
         assertThat(core.on(new NodeInput.MachineHolds(plan(pair))))
                 .containsExactly(new NodeEffect.LookAfter(INTERVAL));
     }
@@ -137,7 +139,7 @@ class NodeCoreTest {
         core.on(new NodeInput.Believed(three));
         core.on(new NodeInput.MachineFailed());
         assertThat(passes(core.on(new NodeInput.Believed(pair))))
-                .containsExactly(new NodeEffect.Reconcile(plan(pair), false));
+                .containsExactly(new NodeEffect.Reconcile(plan(pair), Pass.CHANGE));
     }
 
     @Test
@@ -147,7 +149,7 @@ class NodeCoreTest {
         assertThat(core.on(new NodeInput.MachineDoubted()))
                 .containsExactly(new NodeEffect.DoubtPaths());
         assertThat(core.on(new NodeInput.MachineHolds(plan(pair))))
-                .containsExactly(new NodeEffect.Reconcile(plan(pair), true));
+                .containsExactly(new NodeEffect.Reconcile(plan(pair), Pass.DRIFT));
         assertThat(core.on(new NodeInput.MachineHolds(plan(pair))))
                 .containsExactly(new NodeEffect.LookAfter(INTERVAL));
     }

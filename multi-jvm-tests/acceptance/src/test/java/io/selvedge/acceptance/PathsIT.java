@@ -172,6 +172,29 @@ class PathsIT {
     }
 
     @Test
+    @Order(4)
+    void n7_aConnectorThatAnswersAndForwardsNothingIsLeft() {
+        var first = carrier("edge1");
+        fabric.run(
+                first,
+                "nft",
+                "table inet strict { chain each { type filter hook forward priority -10; policy drop; }; }");
+        try (var relayed = fabric.ping("edge1", "edge3")) {
+            until(
+                    "both have left " + first,
+                    () ->
+                            Stream.of("edge1", "edge3")
+                                    .noneMatch(edge ->
+                                            fabric.status(edge).connectors().contains(first)));
+            LabUnderTest.untilAnswered(List.of(relayed), PATIENCE);
+            fabric.figure("forwards nothing: " + Pinger.stop(List.of(relayed)));
+        } finally {
+            fabric.run(first, "nft", "delete table inet strict");
+        }
+        until("edge1 is back", () -> carrier("edge1").equals(first));
+    }
+
+    @Test
     @Order(5)
     void n17_whereUdpIsDroppedTunnelsGoByTcpUntilItIsBack() {
         fabric.run(

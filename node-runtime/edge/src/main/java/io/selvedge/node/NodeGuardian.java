@@ -207,6 +207,8 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
             case NodeEffect.Overlapping(var prefixes) -> family.overlapping(prefixes);
             case NodeEffect.LimitPath(var peer, var mtu) ->
                     paths.tell(new PathsActor.Limit(peer, mtu));
+            case NodeEffect.JudgeConnector(var connector, var answered) ->
+                    paths.tell(new PathsActor.PodsProbed(connector, answered));
             case NodeEffect.DoubtPaths _ -> paths.tell(new PathsActor.Doubt());
             case NodeEffect.DoubtPath(var peer) -> paths.tell(new PathsActor.DoubtPath(peer));
             case NodeEffect.TellDetour(var peer) -> fabric.tell(new FabricActor.Detoured(peer));

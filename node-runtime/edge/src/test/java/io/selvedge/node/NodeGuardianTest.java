@@ -18,6 +18,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.Report;
 import io.selvedge.node.core.NodeCore;
 import io.selvedge.node.core.NodeEffect;
+import io.selvedge.node.core.NodeEffect.Pass;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.fabric.FabricActor;
 import io.selvedge.node.health.HealthActor;
@@ -100,7 +101,7 @@ class NodeGuardianTest {
         var plan = machine.receiveMessage().plan();
         guardian.tell(happened(new NodeInput.MachineFailed()));
         guardian.tell(happened(new NodeInput.MachineDoubted()));
-        machine.expectMessage(new NodeEffect.Reconcile(plan, false));
+        machine.expectMessage(new NodeEffect.Reconcile(plan, Pass.CHANGE));
         guardian.tell(happened(new NodeInput.MachineHolds(plan)));
         paths.expectMessage(new PathsActor.Doubt());
         paths.expectMessage(new PathsActor.Keep(plan));
@@ -108,7 +109,7 @@ class NodeGuardianTest {
         time.timePasses(INTERVAL.minusMillis(1));
         machine.expectNoMessage(MOMENT);
         time.timePasses(Duration.ofMillis(1));
-        machine.expectMessage(new NodeEffect.Reconcile(plan, true));
+        machine.expectMessage(new NodeEffect.Reconcile(plan, Pass.DRIFT));
     }
 
     /** A pass that brings nothing new, and one that fails, are no end of news. */

@@ -4,6 +4,7 @@ package io.selvedge.sim.world;
 
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeEffect;
+import io.selvedge.node.core.NodeEffect.Pass;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.machine.Part;
 import io.selvedge.node.machine.Reconciler;
@@ -125,8 +126,12 @@ final class MachineShell {
             node.later(wait, () -> reconcile(pass));
             return;
         }
+        if (pass.kind() == Pass.REASONS) {
+            core.accept(new NodeInput.MachineHolds(pass.plan()));
+            return;
+        }
         try {
-            boolean whole = reconciler.reconcile(pass.plan(), pass.drift());
+            boolean whole = reconciler.reconcile(pass.plan(), pass.kind() == Pass.DRIFT);
             sayWhatWasDone();
             if (!whole) {
                 node.world().trace(node.number(), () -> "a part of the machine fails");

@@ -133,7 +133,7 @@ public final class SimProcess {
                     throw why;
                 }
             }
-            case NodeEffect.LimitPath _, NodeEffect.Overlapping _ -> {}
+            case NodeEffect.LimitPath _, NodeEffect.JudgeConnector _, NodeEffect.Overlapping _ -> {}
             case NodeEffect.DoubtPaths _ -> node.later(0, machine::doubtPaths);
             case NodeEffect.DoubtPath(var peer) -> node.later(0, () -> machine.doubtPath(peer));
             case NodeEffect.TellDetour(var peer) -> input(new FabricInput.Detoured(peer));

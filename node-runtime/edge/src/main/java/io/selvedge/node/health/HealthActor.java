@@ -110,6 +110,12 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
             Consumer<NodeInput> core,
             StatusBoard board) {}
 
+    /**
+     * Connectors are compared, so they have a prober that asks all at one pace, however many other
+     * peers there are.
+     */
+    private record Asker(Probe from, boolean ofConnectors) {}
+
     private final Parts parts;
     private final TimerScheduler<Command> timers;
     private final Diagnosis diagnosis;
@@ -118,7 +124,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private final Distances distances = new Distances();
     private final Reasons reasons = new Reasons();
     private final Searches searches;
-    private final Map<Probe, Prober> probers = new HashMap<>();
+    private final Map<Asker, Prober> probers = new HashMap<>();
     private final Sizes sizes = new Sizes();
     private final Connections connections = new Connections();
     private final Ways ways;
@@ -131,6 +137,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private Set<IpAddress> slowed = Set.of();
 
     private @Nullable Plan plan;
+    private Map<IpAddress, IpAddress> connectors = Map.of();
     private @Nullable NodeInput told;
     private Map<Subject, LinkStates.Probed> probed = Map.of();
 
@@ -197,15 +204,17 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
 
     private Behavior<Command> onKeep(Keep keep) {
         plan = keep.plan();
+        connectors = ways.behindConnectors(keep.plan());
         boolean near = !keep.plan().cloud().connector().isEmpty();
-        var asked = new HashMap<Probe, SortedSet<IpAddress>>();
+        var asked = new HashMap<Asker, SortedSet<IpAddress>>();
         var all = new TreeSet<IpAddress>();
         for (var peer : keep.plan().peers().values()) {
             if (slowed.contains(peer.address())) {
                 continue;
             }
             for (var way : ways.of(keep.plan(), peer)) {
-                asked.computeIfAbsent(way.from(), _ -> new TreeSet<>()).add(way.target());
+                var asker = new Asker(way.from(), connectors.containsKey(way.target()));
+                asked.computeIfAbsent(asker, _ -> new TreeSet<>()).add(way.target());
                 all.add(way.target());
             }
         }
@@ -217,14 +226,14 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
                     }
                     return idle;
                 });
-        asked.forEach((from, targets) ->
+        asked.forEach((asker, targets) ->
                 probers.computeIfAbsent(
-                                from,
+                                asker,
                                 _ ->
                                         parts.probers()
                                                 .open(
-                                                        from.commands(),
-                                                        from.source(),
+                                                        asker.from().commands(),
+                                                        asker.from().source(),
                                                         near,
                                                         listener))
                         .watch(targets, targets));
@@ -243,7 +252,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
             probers.values()
                     .forEach(prober -> prober.doubt(new TreeSet<>(Set.of(answer.address()))));
         }
-        tellOfConnector();
+        tellOfConnector(answer.address(), true);
         if (!carried && plan != null && plan.peers().size() <= FEW) {
             return onTick();
         }
@@ -255,11 +264,15 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
 
     private Behavior<Command> onMissed(Missed miss) {
         proofs.missed(miss.address(), now());
-        tellOfConnector();
+        tellOfConnector(miss.address(), false);
         return this;
     }
 
-    private void tellOfConnector() {
+    private void tellOfConnector(IpAddress asked, boolean answered) {
+        var connector = connectors.get(asked);
+        if (connector != null) {
+            parts.core().accept(new NodeInput.ForwardingProbed(connector, answered));
+        }
         if (plan == null || plan.cloud().connector().isEmpty()) {
             return;
         }

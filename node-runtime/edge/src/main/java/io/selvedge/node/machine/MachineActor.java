@@ -6,6 +6,7 @@ import akka.actor.typed.Behavior;
 import akka.actor.typed.PreRestart;
 import akka.actor.typed.javadsl.Behaviors;
 import io.selvedge.node.core.NodeEffect;
+import io.selvedge.node.core.NodeEffect.Pass;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.status.StatusBoard;
 import java.io.IOException;
@@ -47,7 +48,9 @@ public final class MachineActor {
     private static NodeInput reconcile(
             NodeEffect.Reconcile pass, Reconciler reconciler, StatusBoard board) {
         try {
-            boolean whole = reconciler.reconcile(pass.plan(), pass.drift());
+            boolean whole =
+                    pass.kind() == Pass.REASONS
+                            || reconciler.reconcile(pass.plan(), pass.kind() == Pass.DRIFT);
             board.leave(new StatusBoard.Machine(pass.plan(), whole));
             return whole
                     ? new NodeInput.MachineHolds(pass.plan())

@@ -193,6 +193,12 @@ public final class PathKeeper implements AutoCloseable {
         logic.limit(peer, mtu);
     }
 
+    /** Notes what became of a probe of a connector's pods. */
+    public void podsProbed(IpAddress connector, boolean answered) {
+        logic.podsProbed(connector, answered, millis.getAsLong());
+        hastened |= !answered;
+    }
+
     /** Has the next tick look whatever is known: something happened, and nobody had the time. */
     public void hasten() {
         hastened = true;

@@ -49,6 +49,9 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
     /** Larger packets than these do not pass to a peer; 0 when all do. */
     public record Limit(IpAddress peer, int mtu) implements Command {}
 
+    /** What became of a probe of a connector's pods. */
+    public record PodsProbed(IpAddress connector, boolean answered) implements Command {}
+
     /** An answer came; its task says whether that is worth a look. */
     private record Answered(BooleanSupplier task) implements Command {}
 
@@ -61,6 +64,8 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
     private final PathKeeper keeper;
     private final StatusBoard board;
     private final BooleanSupplier busy;
+    private final boolean connector;
+    private final LookPace pace = new LookPace();
 
     /** Whether a look waits in the mailbox: however much happens, one is enough. */
     private final AtomicBoolean due = new AtomicBoolean();
@@ -74,13 +79,10 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
         super(context);
         this.board = board;
         this.busy = busy;
+        this.connector = parts.direct() == null;
         timers.startTimerWithFixedDelay(new Tick(), TICK);
         self = context.getSelf();
-        keeper =
-                new PathKeeper(
-                        parts,
-                        () -> System.nanoTime() / 1_000_000,
-                        task -> self.tell(new Answered(task)));
+        keeper = new PathKeeper(parts, PathsActor::millis, task -> self.tell(new Answered(task)));
         parts.relay().onChange(this::lookSoon);
         if (parts.direct() != null) {
             parts.direct().onChange(this::lookSoon);
@@ -108,6 +110,7 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
                 .onMessage(Doubt.class, _ -> onDoubt())
                 .onMessage(DoubtPath.class, this::onDoubt)
                 .onMessage(Limit.class, this::onLimit)
+                .onMessage(PodsProbed.class, this::onPodsProbed)
                 .onMessage(Tick.class, _ -> onTick())
                 .onSignal(PreRestart.class, _ -> stop())
                 .onSignal(PostStop.class, _ -> stop())
@@ -151,6 +154,11 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
         return look();
     }
 
+    private Behavior<Command> onPodsProbed(PodsProbed probe) {
+        keeper.podsProbed(probe.connector(), probe.answered());
+        return this;
+    }
+
     private Behavior<Command> onTick() {
         keeper.tick();
         board.heartbeats().beat("paths");
@@ -159,7 +167,8 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
 
     private Behavior<Command> look() {
         due.set(false);
-        if (keeper.plan() == null) {
+        long begun = millis();
+        if (keeper.plan() == null || !pace.isDue(begun)) {
             return this;
         }
         boolean seen = true;
@@ -172,14 +181,19 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
             board.faults().say("paths", failed.getMessage());
         }
         var paths = keeper.paths();
-        boolean complete =
-                paths.values().stream().allMatch(path -> path.state() == PeerPath.State.UP);
-        board.leave(new StatusBoard.Paths(paths, seen && complete));
+        long standing =
+                paths.values().stream().filter(path -> path.state() == PeerPath.State.UP).count();
+        pace.looked(connector ? standing : 0, begun, millis());
+        board.leave(new StatusBoard.Paths(paths, seen && standing == paths.size()));
         return this;
     }
 
     private Behavior<Command> stop() {
         keeper.close();
         return this;
+    }
+
+    private static long millis() {
+        return System.nanoTime() / 1_000_000;
     }
 }

@@ -11,6 +11,7 @@ import akka.actor.typed.SupervisorStrategy;
 import akka.actor.typed.javadsl.Behaviors;
 import io.selvedge.driver.memory.MemoryDriver;
 import io.selvedge.node.core.NodeEffect;
+import io.selvedge.node.core.NodeEffect.Pass;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.status.OperationLedger;
 import io.selvedge.node.status.StatusBoard;
@@ -39,7 +40,7 @@ class MachineActorTest {
 
     @Test
     void tellsThePlanOnceTheMachineHoldsIt() {
-        spawn().tell(new NodeEffect.Reconcile(plan, false));
+        spawn().tell(new NodeEffect.Reconcile(plan, Pass.CHANGE));
         core.expectMessage(new NodeInput.MachineHolds(plan));
         assertThat(ip.observe()).isEqualTo(plan.ip().keySet());
         assertThat(board.machine().clean()).isTrue();
@@ -49,10 +50,10 @@ class MachineActorTest {
     void saysWhatItFailedAtUntilAPassSucceeds() {
         ip.failNext(1);
         var actor = spawn();
-        actor.tell(new NodeEffect.Reconcile(plan, false));
+        actor.tell(new NodeEffect.Reconcile(plan, Pass.CHANGE));
         core.expectMessage(new NodeInput.MachineFailed());
         assertThat(board.faults().standing().get("routes")).contains("apply again");
-        actor.tell(new NodeEffect.Reconcile(plan, false));
+        actor.tell(new NodeEffect.Reconcile(plan, Pass.CHANGE));
         core.expectMessage(new NodeInput.MachineHolds(plan));
         assertThat(board.faults().standing()).isEmpty();
     }
@@ -60,10 +61,10 @@ class MachineActorTest {
     @Test
     void healsDrift() {
         var actor = spawn();
-        actor.tell(new NodeEffect.Reconcile(plan, false));
+        actor.tell(new NodeEffect.Reconcile(plan, Pass.CHANGE));
         core.expectMessage(new NodeInput.MachineHolds(plan));
         ip.drift("unreachable 10.244.0.0/16");
-        actor.tell(new NodeEffect.Reconcile(plan, true));
+        actor.tell(new NodeEffect.Reconcile(plan, Pass.DRIFT));
         core.expectMessage(new NodeInput.MachineHolds(plan));
         assertThat(ip.observe()).contains("unreachable 10.244.0.0/16");
     }
@@ -72,10 +73,10 @@ class MachineActorTest {
     void aBugEndsAPassAndTheNextIsMade() {
         bug.set(true);
         var actor = spawn();
-        actor.tell(new NodeEffect.Reconcile(plan, false));
+        actor.tell(new NodeEffect.Reconcile(plan, Pass.CHANGE));
         core.expectMessage(new NodeInput.MachineFailed());
         assertThat(board.machine().clean()).isFalse();
-        actor.tell(new NodeEffect.Reconcile(plan, false));
+        actor.tell(new NodeEffect.Reconcile(plan, Pass.CHANGE));
         core.expectMessage(new NodeInput.MachineHolds(plan));
     }
 
