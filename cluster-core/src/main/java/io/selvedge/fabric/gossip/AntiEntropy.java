@@ -19,6 +19,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -68,8 +69,17 @@ final class AntiEntropy {
         confirmed = false;
     }
 
+    /** Of this node's own accord, which takes nothing of what the neighbour may cost. */
+    void ask(Neighbour to, GossipEffects turn) {
+        summarise(to, digest(to, _ -> {}), turn);
+    }
+
     void summarise(Neighbour to, GossipEffects turn) {
-        var summary = new GossipMessage.Summary(kept.digest(), to.known(), digest(to));
+        summarise(to, digest(to), turn);
+    }
+
+    private void summarise(Neighbour to, Bytes digest, GossipEffects turn) {
+        var summary = new GossipMessage.Summary(kept.digest(), to.known(), digest);
         if (neighbourhood.send(to, summary, turn)) {
             to.opened(turn.tick);
         }
@@ -96,13 +106,12 @@ final class AntiEntropy {
                 summarise(from, turn);
             }
         } else if (knowsUs) {
+            boolean affordable = from.affords(Depth.SCOPES, turn.now);
             boolean equal = summary.digest().equals(digest(from));
             compared(from, equal);
             if (equal) {
                 neighbourhood.send(from, new GossipMessage.Agreed(summary.digest()), turn);
-            } else if (!isTheirTurn(from, summary, turn)
-                    && from.affords(Depth.SCOPES, turn.now)
-                    && mayExchange(turn)) {
+            } else if (!isTheirTurn(from, summary, turn) && affordable && mayExchange(turn)) {
                 sendDigests(from, turn);
             }
         }
@@ -384,26 +393,35 @@ final class AntiEntropy {
 
     /** Over what is held of all scopes that both keep. */
     private Bytes digest(Neighbour with) {
+        return digest(with, with::costs);
+    }
+
+    private Bytes digest(Neighbour with, IntConsumer costs) {
         return with.digest(
                 neighbourhood.revision(),
                 kept.digest(),
                 () -> {
                     var sum = Sha256.digest();
-                    common(with, Buckets.Range.ALL).forEach(index -> sum.update(digested(index)));
+                    common(with, Buckets.Range.ALL, costs)
+                            .forEach(index -> sum.update(digested(index)));
                     return Sha256.shortened(sum);
                 });
     }
 
     /** What is held of the scopes in a range that both keep, in the order of scope hashes. */
     private List<ScopeIndex> common(Neighbour with, Buckets.Range range) {
+        return common(with, range, with::costs);
+    }
+
+    private List<ScopeIndex> common(Neighbour with, Buckets.Range range, IntConsumer costs) {
         var clearance = neighbourhood.clearance(with);
         if (kept.all() && with.holdsAll() && clearance.all()) {
             var common = records.indexes(range);
-            with.costs(common.size());
+            costs.accept(common.size());
             return common;
         }
         var hashes = (kept.all() ? with.announced() : kept.hashes()).range(range);
-        with.costs(hashes.length);
+        costs.accept(hashes.length);
         var common = new ArrayList<ScopeIndex>();
         for (long hash : hashes) {
             var index = with.covers(hash) ? records.index(hash) : null;

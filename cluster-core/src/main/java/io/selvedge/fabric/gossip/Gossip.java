@@ -244,7 +244,7 @@ public final class Gossip {
         neighbourhood.tick();
         for (var asked : neighbourhood.toAsk(kept.all() ? ASKED_BY_HUB : ASKED, turn)) {
             asked.asked(turn.tick);
-            antiEntropy.summarise(asked, turn);
+            antiEntropy.ask(asked, turn);
         }
     }
 

@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class CatchingUpTest {
     private static final Nearness HUB = new Nearness("s0", true);
     private final Lone hub = new Lone(Subscriptions.ALL, GossipSettings.DEFAULT, 1);
+    private int latest = 2;
 
     /**
      * Who was away: an edge compares services on a few shelves, the others a scope for each node.
@@ -35,13 +36,14 @@ class CatchingUpTest {
 
     @ParameterizedTest
     @CsvSource({
-        "EDGE, 10000, 100, 10",
-        "EDGE, 10000, 10000, 60",
-        "AGENT, 1000, 1000, 90",
-        "AGENT, 11000, 100, 20",
-        "HUB, 11000, 100, 10"
+        "EDGE, 10000, 100, false, 10",
+        "EDGE, 10000, 10000, false, 60",
+        "AGENT, 1000, 1000, false, 90",
+        "AGENT, 11000, 100, false, 20",
+        "HUB, 11000, 100, false, 10",
+        "HUB, 13000, 100, true, 60"
     })
-    void p5_afterACut(Away who, int held, int changed, int secondsMax) {
+    void p5_afterACut(Away who, int held, int changed, boolean restless, int secondsMax) {
         var other =
                 new Lone(
                         who == Away.EDGE
@@ -58,8 +60,14 @@ class CatchingUpTest {
                         "s1", who == Away.AGENT, new TreeMap<>(Map.of(Lone.peer(1), HUB))));
 
         for (int tick = 0; tick < 2 * secondsMax && differing(other) > 0; tick++) {
+            if (restless) {
+                bothLearn(who, other);
+            }
             var fromHub = hub.tick();
             var toHub = other.tick();
+            if (restless) {
+                bothLearn(who, other);
+            }
             while (!fromHub.isEmpty() || !toHub.isEmpty()) {
                 var answers = deliver(toHub, hub);
                 toHub = deliver(fromHub, other);
@@ -68,6 +76,13 @@ class CatchingUpTest {
         }
 
         assertThat(differing(other)).isZero();
+    }
+
+    /** So that no digest which they have made holds any more. */
+    private void bothLearn(Away who, Lone other) {
+        var news = records(who, 1, ++latest);
+        hub.on(news);
+        other.on(news);
     }
 
     private long differing(Lone other) {
