@@ -21,7 +21,14 @@ final class ForwardingWatch {
      */
     static final int MISSES = 12;
 
+    /** In a row, to be believed again: one that forwards now and then is no better. */
+    private static final int ANSWERS = 5;
+
+    /** Misses that count against it. */
     private final Map<IpAddress, Integer> missed = new HashMap<>();
+
+    /** Its last answers in a row, or below zero all its last misses. */
+    private final Map<IpAddress, Integer> streaks = new HashMap<>();
 
     /** Those that have missed one since any was answered: what stops all is on this machine. */
     private final Set<IpAddress> unwitnessed = new HashSet<>();
@@ -30,8 +37,16 @@ final class ForwardingWatch {
      * @param sound whether the connector itself answers
      */
     void probed(IpAddress connector, boolean answered, boolean sound) {
+        int before = streaks.getOrDefault(connector, 0);
+        int streak =
+                answered
+                        ? Math.clamp(before + 1L, 1, ANSWERS)
+                        : Math.clamp(before - 1L, -MISSES, -1);
+        streaks.put(connector, streak);
         if (answered) {
-            missed.put(connector, 0);
+            if (streak == ANSWERS || !isAtFault(connector)) {
+                missed.put(connector, 0);
+            }
             unwitnessed.clear();
         } else if (unwitnessed.add(connector) && sound) {
             missed.merge(connector, 1, Integer::sum);
@@ -43,12 +58,21 @@ final class ForwardingWatch {
      * its tunnel.
      */
     boolean isBlocked(IpAddress connector, Collection<IpAddress> others) {
-        return missed.getOrDefault(connector, 0) >= MISSES
-                && others.stream().anyMatch(other -> missed.getOrDefault(other, MISSES) < MISSES);
+        return isAtFault(connector) && others.stream().anyMatch(this::forwards);
+    }
+
+    private boolean isAtFault(IpAddress connector) {
+        return missed.getOrDefault(connector, 0) >= MISSES;
+    }
+
+    private boolean forwards(IpAddress connector) {
+        return missed.getOrDefault(connector, MISSES) < MISSES
+                && streaks.getOrDefault(connector, 0) > -MISSES;
     }
 
     void retain(Collection<IpAddress> connectors) {
         missed.keySet().retainAll(connectors);
+        streaks.keySet().retainAll(connectors);
         unwitnessed.retainAll(connectors);
     }
 }

@@ -143,6 +143,27 @@ class ConnectorFailoverTest {
         assertThat(edge.takes()).isEqualTo(edge.best());
     }
 
+    @Test
+    void n7_aConnectorThatForwardsNowAndThenIsNotTakenBack() {
+        var edge = settled();
+        Predicate<String> other = Predicate.not(edge.best()::equals);
+        forward(edge, 20_000, other);
+
+        forward(edge, 120_000, other.or(_ -> random.nextInt(10) == 0));
+
+        assertThat(edge.done()).noneMatch(PathAction.Widen.class::isInstance);
+    }
+
+    @Test
+    void n7_aConnectorThatForwardsNoMoreSpeaksAgainstNoOther() {
+        var edge = settled();
+        forward(edge, 20_000, Predicate.not(edge.best()::equals));
+
+        forward(edge, 20_000, _ -> false);
+
+        assertThat(edge.takes()).isEqualTo(edge.best());
+    }
+
     private void forward(PlayedEdge edge, long millis, Predicate<String> forwards) {
         for (long end = now + millis; now < end; now += PlayedEdge.STEP) {
             edge.probePods(now, forwards);
