@@ -19,14 +19,16 @@ in_guest() { # boots it, and runs the script on its input, of which no line may 
 export PATH=/usr/sbin:/usr/bin
 set -e
 mount -o remount,exec /run # the lab keeps CNI plugins there
-java() { /opt/java/bin/java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC "$@"; }
+java() { /opt/java/bin/java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC --sun-misc-unsafe-memory-access=allow "$@"; }
 lab() { java -Dselvedge.dist=/opt/selvedge -cp /opt/selvedge/selvedge.jar io.selvedge.cli.Selvedge lab "$@"; }
 on() { ip netns exec "selv-lab-$1" "${@:2}"; }
 END
   echo 'echo ALL HELD' >>"$machine/opt/try"
   mkfs.ext4 -qF -d "$machine" "$work/disk" 3G >/dev/null
-  timeout 2700 qemu-system-x86_64 -smp 2 -m 3G -display none -no-reboot -serial stdio -nic none \
+  # Told that its time stamp counter is so much faster, the guest has a clock as slow as it is itself: else all its patience runs out.
+  local khz=$(awk '/^cpu MHz/ { printf "%d", $4 * 1000 * 5; exit }' /proc/cpuinfo)
+  timeout 5400 qemu-system-x86_64 -smp 2 -m 3G -display none -no-reboot -serial stdio -nic none \
     -kernel "$machine"/boot/vmlinuz-* -initrd "$machine"/boot/initrd.img-* -drive "file=$work/disk,format=raw,if=virtio,cache=unsafe" \
-    -append "root=/dev/vda rw console=ttyS0 loglevel=0 panic=-1 init=/bin/bash -- /opt/try" </dev/null | sed -u '/Kernel panic/,$d' | tee "$work/console"
+    -append "root=/dev/vda rw console=ttyS0 loglevel=0 panic=-1 mitigations=off tsc=reliable tsc_early_khz=$khz init=/bin/bash -- /opt/try" </dev/null | sed -u '/Kernel panic/,$d' | tee "$work/console"
   grep -q 'ALL HELD' "$work/console"
 }

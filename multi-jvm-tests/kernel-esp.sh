@@ -21,30 +21,26 @@ java -cp '/opt/junit/*:/opt/test-classes:/opt/selvedge/lib/*:/opt/tests/*' org.j
   --details=summary --fail-if-no-tests -c io.selvedge.driver.ipsec.KernelIpsecIT --select-method=io.selvedge.driver.ipsec.UserspaceIpsecIT#n12_{whoEncryptedInUserspaceGoesOnAndANewNodeTriesTheKernel,theKernelIsHadOrRefusedWithWhatToDo} | tee /tmp/said
 grep -q ' 0 tests failed' /tmp/said && grep -q ' 0 containers skipped' /tmp/said || exit
 
+pause() { sleep 1; [ $((SECONDS - ${since:=$SECONDS})) -lt 90 ] || { lab status; tail -n 30 /run/selvedge-lab/lab/nodes/*/node.log; exit 1; }; }
 says() { echo status | socat -t20 - "UNIX-CONNECT:/run/selvedge-lab/lab/nodes/$1/data/node.sock" 2>/dev/null | grep -qE "$2"; }
 talk() { # the path that both edges are to say
   until says edge1 "\"peer\":\"edge2\",\"state\":\"up\",$1" && says edge2 "\"peer\":\"edge1\",\"state\":\"up\",$1" &&
-    on edge1-a fping -q -M -b1372 10.244.2.2; do sleep 2; done
-  echo "$SECONDS s: pods talk, $1"
+    on edge1-a fping -q -M -b1372 10.244.2.2; do pause; done
+  echo "$SECONDS s: pods talk, $1"; since=$SECONDS
 }
-lab up -f /opt/lab --timeout 20m & up=$!
-# An emulator has no time for four JVMs that start: the authority goes first.
-until [ "$(pgrep -fc '^[^ ]*java .*/node.conf$')" = 4 ]; do sleep 2; done
-others=$(pgrep -f '^[^ ]*java .*/nodes/(edge.|cloud2)/node.conf$') && kill -STOP $others
-until grep -q 'connection edge2' /run/selvedge-lab/lab/nodes/cloud1/node.log; do sleep 2; done
-kill -CONT $others; wait $up
+lab up -f /opt/lab --timeout 5m
 for node in cloud1 cloud2 edge1 edge2; do says $node '"esp":"kernel"'; done
 talk '"path":"direct"'
 lab cut edge1 edge2;  talk '"path":"relay"'
 lab cut cloud1;       talk '"path":"relay","relay":"cloud2"'
 lab heal cloud1; lab cut cloud2; talk '"path":"relay","relay":"cloud1"'
 lab heal cloud2; lab cut edge1 cloud1; lab cut edge2 cloud2
-until says edge1 '"held":\["cloud2"\]' && says edge2 '"held":\["cloud1"\]'; do sleep 2; done
+until says edge1 '"held":\["cloud2"\]' && says edge2 '"held":\["cloud1"\]'; do pause; done
 talk '"path":"relay"'
 lab heal
 sed -i 's/backend = auto/backend = userspace/' /run/selvedge-lab/lab/nodes/edge2/node.conf
 lab kill edge2; lab start edge2
-until says edge2 '"esp":"userspace"'; do sleep 2; done
+until says edge2 '"esp":"userspace"'; do pause; done
 talk '"path":"direct"'
 [ -z "$(on edge2 ip xfrm state)" ]
 lab status | grep 'clear-text packets: 0'
