@@ -27,6 +27,7 @@ final class FormerTunnels {
     private final Map<Tunnel, Long> besideSince = new HashMap<>();
 
     private final Set<Tunnel> seen = new HashSet<>();
+    private final Set<Tunnel> overtaken = new HashSet<>();
 
     /**
      * What is looked at.
@@ -44,6 +45,7 @@ final class FormerTunnels {
     /** Begins a step, in which each daemon is looked at once. */
     void begin() {
         besideSince.keySet().retainAll(seen);
+        overtaken.retainAll(seen);
         seen.clear();
     }
 
@@ -79,6 +81,35 @@ final class FormerTunnels {
         return look.now() - since(former, look) < AGREEMENT_MILLIS
                 ? null
                 : "what is planned stood before it, and is hidden by it";
+    }
+
+    /**
+     * Where this end began one before the peer was to begin, and it came to stand last, the peer
+     * takes it for the planned one, and sends by it. New keys for the planned one lead both ends
+     * away before the other is ended; once, else null.
+     */
+    @Nullable PathAction overtake(Association former, String peerName, Look look) {
+        var peer = look.wanted().get(peerName);
+        if (peer == null || !former.initiator()) {
+            return null;
+        }
+        var connection = Objects.requireNonNull(peer.connection());
+        var hidden = hidden(peer, look.observed());
+        var tunnel = new Tunnel(look.daemon(), former.id());
+        if (connection.initiator()
+                || hidden.isEmpty()
+                || !Associations.carries(former)
+                || !Associations.isAccepted(former, connection)
+                || !seen.contains(tunnel)
+                || !overtaken.add(tunnel)) {
+            return null;
+        }
+        besideSince.put(tunnel, look.now());
+        return new PathAction.Prefer(
+                look.daemon(),
+                hidden.getLast().newestChild(),
+                connection.name(),
+                "what is planned is hidden by " + former.connection());
     }
 
     private long since(Association former, Look look) {

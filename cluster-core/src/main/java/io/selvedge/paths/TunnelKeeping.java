@@ -125,8 +125,12 @@ final class TunnelKeeping {
                 var name = Associations.peerOf(association.connection());
                 if (name != null && !planned.containsKey(association.connection())) {
                     var why = former.whyEnd(association, name, look);
-                    if (why != null) {
-                        actions.add(terminate(daemon, association, why));
+                    var action =
+                            why == null
+                                    ? former.overtake(association, name, look)
+                                    : terminate(daemon, association, why);
+                    if (action != null) {
+                        actions.add(action);
                     }
                 }
             }

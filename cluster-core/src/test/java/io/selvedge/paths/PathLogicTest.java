@@ -426,7 +426,14 @@ class PathLogicTest {
                         association(3, planned.name(), planned, like, 1),
                         association(4, other, planned, like, 0));
         var seen = new Observed(List.of(), tunnels, none());
-        assertThat(ends(logic.step(peers, seen, 0))).isEmpty();
+        var first = logic.step(peers, seen, 0);
+        assertThat(ends(first)).isEmpty();
+        assertThat(first.actions())
+                .as("the peer is led away first")
+                .anyMatch(
+                        action -> action instanceof PathAction.Prefer keys && keys.child() == 103);
+        assertThat(logic.step(peers, seen, 1_000).actions())
+                .noneMatch(PathAction.Prefer.class::isInstance);
         assertEnds(ends(logic.step(peers, seen, FormerTunnels.AGREEMENT_MILLIS)), 4);
     }
 

@@ -144,14 +144,13 @@ public final class IkeDaemon {
                 .ifPresent(sa -> ask(sa, new CreateChild(sa.peerSpi, connection.transit(), false)));
     }
 
-    /** Asks for a successor of a child that selects more than the two ends. */
+    /** Asks for a successor of a child, which is the newest at both ends. */
     public void rekey(long child) {
         for (var sa : sas.values()) {
             if (sa.transit != null && sa.transitChild == child) {
                 ask(sa, new CreateChild(sa.peerSpi, sa.transit, false));
             } else if (sa.child == child) {
-                sa.child = ++lastChild;
-                changed();
+                ask(sa, new CreateChild(sa.peerSpi, sa.selectors(), false));
             }
         }
     }
@@ -179,9 +178,10 @@ public final class IkeDaemon {
             return;
         }
         var theirs = message.selectors();
+        boolean renews = new Selectors(sa.remoteSelectors, sa.localSelectors).equals(theirs);
         var own =
                 Objects.requireNonNullElse(
-                        sa.connection.transit(),
+                        renews ? null : sa.connection.transit(),
                         new Selectors(
                                 sa.connection.localSelectors(), sa.connection.remoteSelectors()));
         var agreed =
@@ -190,18 +190,19 @@ public final class IkeDaemon {
                         : new Selectors(
                                 Cidr.common(own.local(), theirs.remote()),
                                 Cidr.common(own.remote(), theirs.local()));
-        boolean adds =
-                agreed != null
-                        && !agreed.equals(new Selectors(sa.localSelectors, sa.remoteSelectors));
+        boolean adds = agreed != null && !agreed.equals(sa.selectors());
         if (message.answer()) {
             sa.pending = null;
         } else {
-            send(sa, new CreateChild(sa.peerSpi, adds ? agreed : null, true));
+            send(sa, new CreateChild(sa.peerSpi, adds || renews ? agreed : null, true));
         }
         if (adds) {
             sa.transit = agreed;
             sa.transitChild = ++lastChild;
             sa.widenedAt = timeline.now();
+            changed();
+        } else if (renews) {
+            sa.child = ++lastChild;
             changed();
         }
     }

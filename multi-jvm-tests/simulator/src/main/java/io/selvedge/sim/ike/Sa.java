@@ -69,6 +69,11 @@ public final class Sa {
         return !initiator && now - Math.max(establishedAt, widenedAt) <= oneWayMillis;
     }
 
+    /** Of its first child. */
+    Selectors selectors() {
+        return new Selectors(localSelectors, remoteSelectors);
+    }
+
     public Connection connection() {
         return connection;
     }
