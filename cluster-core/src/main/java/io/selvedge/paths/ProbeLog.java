@@ -7,13 +7,17 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Which fabric addresses answered probes, and when. All addresses are probed at one rate, so a peer
- * is silent when others answered several times since it last did: a machine that stalls for a while
- * makes nobody silent. Times are milliseconds of a clock that never jumps.
+ * Which fabric addresses answered probes, and when. A peer is silent when probes of it were in vain
+ * and another answered several times since it last did: a machine that stalls for a while makes
+ * nobody silent, and neither does a prober that begins later than the other. Times are milliseconds
+ * of a clock that never jumps.
  */
 public final class ProbeLog {
     /** How often the witness must have answered since the silent one did. */
     static final int MISSES = 5;
+
+    /** How many probes of the silent one must have been in vain meanwhile. */
+    static final int IN_VAIN = 2;
 
     /** How long an answer proves that a path works. */
     static final long FRESH_MILLIS = 900;
@@ -23,18 +27,28 @@ public final class ProbeLog {
     /** By address and witness: how often the witness had answered when the watch began. */
     private final Map<IpAddress, Map<IpAddress, Long>> watches = new HashMap<>();
 
+    /** By address: probes that timed out since its last answer. */
+    private final Map<IpAddress, Integer> inVain = new HashMap<>();
+
     /** The last answer and how many there were. */
     private record Answers(long last, long count) {}
 
     public void answered(IpAddress address, long now) {
         answers.put(address, new Answers(now, count(address) + 1));
         watches.remove(address);
+        inVain.remove(address);
+    }
+
+    /** Notes that a probe got no answer in time. */
+    public void timedOut(IpAddress address) {
+        inVain.merge(address, 1, (before, one) -> Math.min(before + one, IN_VAIN));
     }
 
     /** Starts a new count, as when the path to the address is another one. */
     void forget(IpAddress address) {
         answers.remove(address);
         watches.remove(address);
+        inVain.remove(address);
     }
 
     /** How often it answered since it was forgotten. */
@@ -43,9 +57,10 @@ public final class ProbeLog {
         return known == null ? 0 : known.count();
     }
 
-    /** Whether {@code witness} answered several times since {@code address} last did. */
+    /** Whether {@code address} was asked in vain while {@code witness} answered several times. */
     boolean isSilent(IpAddress address, IpAddress witness, long now) {
-        return missed(address, witness, now) >= MISSES;
+        return missed(address, witness, now) >= MISSES
+                && inVain.getOrDefault(address, 0) >= IN_VAIN;
     }
 
     /** How often {@code witness}, who answers now, did so since {@code address} last did. */

@@ -217,6 +217,19 @@ class PathLogicTest {
     }
 
     @Test
+    void aPathThatNobodyHasAskedYetIsNotSilent() {
+        step(direct, routes(), 0);
+        probes.answered(PEER, 0);
+        probes.timedOut(PEER);
+        for (int i = 0; i < 4 * ProbeLog.MISSES; i++) {
+            probes.answered(RELAY, i * 80L);
+            assertThat(step(direct, routes(), i * 80L).left()).isEmpty();
+        }
+        probes.timedOut(PEER);
+        assertThat(step(direct, routes(), 1_600).left()).containsOnlyKeys("node2");
+    }
+
+    @Test
     void anAnswerIsNewsOnlyWhileItMayChangeAPath() {
         step(direct, none(), 0);
         assertThat(logic.isNews(plan, PEER, 0)).as("it proves the path").isTrue();
@@ -473,6 +486,7 @@ class PathLogicTest {
         var steps = step(direct, routes(), 0);
         for (int i = 1; i <= times; i++) {
             probes.answered(RELAY, i * 200L);
+            probes.timedOut(PEER);
             steps = step(direct, routes(), i * 200L);
         }
         return steps;

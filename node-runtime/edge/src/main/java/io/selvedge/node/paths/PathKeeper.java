@@ -222,7 +222,6 @@ public final class PathKeeper implements AutoCloseable {
 
     /** True when it may change a path. */
     private boolean answered(IpAddress address) {
-
         long now = millis.getAsLong();
         answers++;
         probes.answered(address, now);
@@ -313,6 +312,22 @@ public final class PathKeeper implements AutoCloseable {
         }
     }
 
+    /** Hears what becomes of the probes by which a direct path is compared with the relay. */
+    private final class Probing implements FpingProber.Listener {
+        @Override
+        public void answered(IpAddress address) {
+            mailbox.accept(() -> PathKeeper.this.answered(address));
+        }
+
+        @Override
+        public void missed(IpAddress address) {
+            mailbox.accept(() -> {
+                probes.timedOut(address);
+                return false;
+            });
+        }
+    }
+
     /** Hears what becomes of the probes by which connectors are compared. */
     private final class Watching implements FpingProber.Listener {
         @Override
@@ -345,9 +360,8 @@ public final class PathKeeper implements AutoCloseable {
             return;
         }
         if (relayProber == null || directProber == null) {
-            FpingProber.Listener onAnswer = address -> mailbox.accept(() -> answered(address));
-            relayProber = parts.probers().open(source, 0, onAnswer);
-            directProber = parts.probers().open(source, IpResource.PROBE_TOS, onAnswer);
+            relayProber = parts.probers().open(source, 0, new Probing());
+            directProber = parts.probers().open(source, IpResource.PROBE_TOS, new Probing());
         }
         var peers = addresses(next, Daemon.DIRECT);
         directProber.watch(peers, among(peers, asked));
