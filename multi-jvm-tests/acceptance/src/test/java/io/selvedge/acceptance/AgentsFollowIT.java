@@ -76,7 +76,7 @@ class AgentsFollowIT {
                     awaitRoute(fabric, second);
                     LabUnderTest.untilAnswered(List.of(pinger), SOON);
                     fabric.figure("cut %s: %s".formatted(cut, LabUnderTest.stop(pinger)));
-                    assertThat(LabUnderTest.stop(within).lostAt()).isEmpty();
+                    fabric.assertNothingLost(List.of(within));
                 }
 
                 lab.healAll();

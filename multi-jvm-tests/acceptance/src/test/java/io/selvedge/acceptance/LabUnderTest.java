@@ -17,6 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +25,7 @@ import java.util.NoSuchElementException;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * The demo's fabric, up with direct paths, and what tests do to it and ask of it. One thread at a
@@ -139,6 +141,12 @@ final class LabUnderTest implements AutoCloseable {
         return lab.topology().nodes().stream().map(node -> status(node.name())).toList();
     }
 
+    private List<NodeAnswer> answering() {
+        return lab.topology().nodes().stream()
+                .flatMap(node -> Stream.ofNullable(lab.status(node.name())))
+                .toList();
+    }
+
     /** The operations of all drivers of all nodes since their start, with the last cause. */
     SortedMap<String, String> operations() {
         var all = new TreeMap<String, String>();
@@ -198,6 +206,27 @@ final class LabUnderTest implements AutoCloseable {
 
     static PingReport stop(Pinger pinger) {
         return Pinger.stop(List.of(pinger)).getFirst();
+    }
+
+    /** Stops them. A loss is told with what each node dropped, did and logged last. */
+    void assertNothingLost(List<Pinger> pingers) {
+        var reports = Pinger.stop(pingers);
+        if (reports.stream().allMatch(report -> report.lostAt().isEmpty())) {
+            return;
+        }
+        var told = new StringBuilder("at %s: %s".formatted(Instant.now(), reports));
+        for (var node : answering()) {
+            told.append("\n%s dropped %s".formatted(node.node(), node.document().get("drops")));
+            log(node.node())
+                    .lines()
+                    .filter(line -> line.contains(" i.s."))
+                    .toList()
+                    .reversed()
+                    .stream()
+                    .limit(4)
+                    .forEach(line -> told.append("\n  ").append("%.200s".formatted(line)));
+        }
+        throw new AssertionError(told);
     }
 
     /** How long until none of them is answered for a second. */

@@ -81,7 +81,7 @@ class PromisesIT {
         fabric.awaitCalm();
         fabric.figure("direct again %.1f s after the heal".formatted(since(healed)));
         Await.pass(Duration.ofSeconds(1));
-        assertThat(LabUnderTest.stop(again).lostAt()).isEmpty();
+        fabric.assertNothingLost(List.of(again));
     }
 
     @Test
@@ -102,7 +102,7 @@ class PromisesIT {
         fabric.figure(
                 "reachable %d ms after joining (promise 5000)".formatted(answered.toMillis()));
         pings.forEach(Pinger::close);
-        assertThat(Pinger.stop(others)).allSatisfy(report -> assertThat(report.lostAt()).isEmpty());
+        fabric.assertNothingLost(others);
     }
 
     @Test
@@ -167,7 +167,7 @@ class PromisesIT {
             fabric.figure(
                     "cluster plane of %s: all Up after %.1f s".formatted(node, since(killed)));
         }
-        assertNothingLost(pings);
+        fabric.assertNothingLost(pings);
         assertThat(fabric.operations()).isEqualTo(before);
     }
 
@@ -367,7 +367,7 @@ class PromisesIT {
                 .doesNotContain("edge3");
         assertThat(Await.until(SOON, () -> fabricDigests().size() == 1)).isTrue();
         assertThat(fabricDigests()).as("a revocation came").isNotEqualTo(trusted);
-        assertNothingLost(others);
+        fabric.assertNothingLost(others);
     }
 
     /** What those that stay hold of settings and revocations; one digest when they agree. */
@@ -390,10 +390,6 @@ class PromisesIT {
                 fabric.ping("edge3", "edge4"),
                 fabric.ping("cloud1", "edge4"),
                 fabric.ping("edge1", "cloud1"));
-    }
-
-    private static void assertNothingLost(List<Pinger> pings) {
-        assertThat(Pinger.stop(pings)).allSatisfy(report -> assertThat(report.lostAt()).isEmpty());
     }
 
     private void apply(String communities) throws IOException {
