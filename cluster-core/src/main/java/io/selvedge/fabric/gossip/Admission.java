@@ -61,7 +61,7 @@ final class Admission {
         if (isDead.test(record)) {
             return Refusal.DEAD;
         }
-        quotas.spend(record.header().writer(), now);
+        quotas.spend(record.header().writer(), held != null, now);
         return null;
     }
 }

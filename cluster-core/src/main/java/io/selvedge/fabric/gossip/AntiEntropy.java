@@ -244,7 +244,7 @@ final class AntiEntropy {
     private boolean offerAll(Neighbour to, ScopeIndex index) {
         to.costs(index.size());
         return index.entries(null, null).stream()
-                .allMatch(entry -> neighbourhood.offer(to, index, entry));
+                .allMatch(entry -> neighbourhood.answer(to, index, entry));
     }
 
     void receive(Neighbour from, GossipMessage.Listing listing, GossipEffects turn) {
@@ -262,7 +262,7 @@ final class AntiEntropy {
             var told = theirs.remove(entry.slotHash());
             var difference = Difference.between(entry, told);
             if (difference.theyLack() && index != null && from.covers(index.hash())) {
-                neighbourhood.offer(from, index, entry);
+                neighbourhood.answer(from, index, entry);
             }
             if (difference.weLack() && told != null) {
                 want(from, entry.slotHash(), Difference.highest(told), lacking);
@@ -281,7 +281,7 @@ final class AntiEntropy {
             for (var slot : pull.slots()) {
                 var entry = index.entry(slot);
                 if (entry != null) {
-                    neighbourhood.offer(from, index, entry);
+                    neighbourhood.answer(from, index, entry);
                 }
             }
         }
@@ -303,6 +303,7 @@ final class AntiEntropy {
     private void say(Neighbour to, GossipMessage message, GossipEffects turn) {
         if (neighbourhood.send(to, message, turn)) {
             to.costs(SIGNATURE);
+            to.debt().add(0);
         }
     }
 

@@ -290,7 +290,7 @@ public final class Gossip {
             pushed.forEach(bytes -> take(bytes, from, neighbour, turn));
         } else if (neighbour == null) {
             turn.refuse(from, Refusal.NOT_A_NEIGHBOUR, "it cannot be reached from here yet");
-        } else if (!neighbour.mayAsk(turn.now)) {
+        } else if (!neighbour.mayAsk(turn.now) || neighbourhood.isSated(neighbour, turn)) {
             turn.refuse(from, Refusal.RATE, "answering it costs too much");
         } else {
             converse(neighbour, message, turn);
@@ -321,7 +321,7 @@ public final class Gossip {
             }
             switch (records.judge(record)) {
                 case ALREADY_KNOWN -> forget(record, neighbour);
-                case SUPERSEDED -> answer(record, neighbour);
+                case SUPERSEDED -> answer(record, neighbour, turn);
                 case ACCEPTED, EQUIVOCATION -> admit(record, from, neighbour, turn);
             }
         } catch (MalformedRecord malformed) {
@@ -337,11 +337,15 @@ public final class Gossip {
         }
     }
 
-    private void answer(SignedRecord outweighed, @Nullable Neighbour from) {
+    private void answer(SignedRecord outweighed, @Nullable Neighbour from, GossipEffects turn) {
         var index = records.index(outweighed.scope());
         var entry = index == null ? null : index.entry(outweighed.slotHash());
-        if (from != null && index != null && entry != null && neighbourhood.hears(from, index)) {
-            neighbourhood.offer(from, index, entry);
+        if (from != null
+                && index != null
+                && entry != null
+                && neighbourhood.hears(from, index)
+                && !neighbourhood.isSated(from, turn)) {
+            neighbourhood.answer(from, index, entry);
         }
     }
 

@@ -37,6 +37,7 @@ final class Neighbour {
     private final TokenBucket forgeries;
     private final TokenBucket effort;
     private final @Nullable HubPace toHub;
+    private final AnswerDebt debt = new AnswerDebt();
 
     private Nearness nearness;
     private boolean told;
@@ -197,6 +198,10 @@ final class Neighbour {
 
     PushQueue outbox() {
         return outbox;
+    }
+
+    AnswerDebt debt() {
+        return debt;
     }
 
     boolean maySend(Instant now) {

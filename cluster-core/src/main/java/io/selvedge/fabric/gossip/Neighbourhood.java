@@ -227,6 +227,23 @@ final class Neighbourhood {
         return room;
     }
 
+    /** As {@link #offer}, for what the neighbour has asked for. */
+    boolean answer(Neighbour to, ScopeIndex index, SlotRecords entry) {
+        int waited = to.outbox().size();
+        boolean room = offer(to, index, entry);
+        if (to.outbox().size() > waited) {
+            to.debt().add(entry.bytes());
+        }
+        return room;
+    }
+
+    /** Whether a node that keeps all has answered an edge or a cloud agent more than enough. */
+    boolean isSated(Neighbour asking, GossipEffects turn) {
+        return asking.debt().isExcessive(records, turn.now)
+                && kept.all()
+                && !asking.nearness().hub();
+    }
+
     /** Lets those whose allowance was spent have another try. */
     void tick() {
         waiting.addAll(stalled);

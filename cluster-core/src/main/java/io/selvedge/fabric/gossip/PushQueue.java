@@ -65,6 +65,10 @@ final class PushQueue {
         return null;
     }
 
+    int size() {
+        return size;
+    }
+
     boolean isEmpty() {
         return size == 0;
     }

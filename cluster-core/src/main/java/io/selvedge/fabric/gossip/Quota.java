@@ -7,7 +7,7 @@ package io.selvedge.fabric.gossip;
  *
  * @param recordsMax the slots held at once
  * @param bytesMax their sizes, summed
- * @param perSecond the records taken in a second, over time
+ * @param perSecond the records taken in a second, over time; one that replaces another counts twice
  * @param burst the records taken in at once
  */
 public record Quota(int recordsMax, long bytesMax, int perSecond, int burst) {

@@ -64,9 +64,9 @@ final class WriterQuotas {
         return Quota.AUTHORITY.equals(known.apply(writer));
     }
 
-    /** Counts a record that was taken in. */
-    void spend(RecordKey writer, Instant now) {
-        rate(writer, known.apply(writer), now).take(1);
+    /** Counts a record that was taken in: twice if it replaces one, for only that has no end. */
+    void spend(RecordKey writer, boolean replaces, Instant now) {
+        rate(writer, known.apply(writer), now).take(replaces ? 2 : 1);
     }
 
     private TokenBucket rate(RecordKey writer, @Nullable Quota own, Instant now) {

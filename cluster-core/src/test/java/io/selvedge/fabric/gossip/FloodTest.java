@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
+import java.util.function.IntSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -105,6 +106,67 @@ class FloodTest {
 
         assertThat(heeded).isBetween(1L, (long) TICKS * flood.heededATickMax());
         assertThat(allocated).isLessThan(TICKS * ALLOCATED_A_TICK_MAX);
+    }
+
+    static Stream<GossipMessage> questions() {
+        var held = Lone.record(1, "s0", 2, RecordType.ENDPOINT, 900);
+        return Stream.of(
+                new Digests(null, null, List.of()),
+                new Listing(Lone.FABRIC, null, null, List.of()),
+                new Pull(Lone.FABRIC, List.of(held.slotHash())),
+                new Push(List.of(Lone.record(1, "s0", 1, RecordType.ENDPOINT, 900).bytes())));
+    }
+
+    @ParameterizedTest
+    @MethodSource("questions")
+    void whoAsksForTheSameWithoutEndGetsATrickle(GossipMessage question) {
+        var connector = holding(20);
+        IntSupplier inASecond = () -> answers(connector, question) + answers(connector, question);
+        IntStream.range(0, 40).forEach(_ -> answers(connector, question));
+
+        assertThat(IntStream.generate(inASecond).limit(60).average().orElseThrow())
+                .isBetween(4.0, 12.0);
+    }
+
+    @Test
+    void whoHasNothingGetsAllTwiceAsFastAsItGoes() {
+        int held = 1_280;
+        var connector = holding(held);
+        int ticks = 1 + held * (900 + 200) / GossipSettings.DEFAULT.budgetBytes();
+
+        for (int time = 0; time < 2; time++) {
+            var effects =
+                    new ArrayList<>(
+                            connector.receive(Lone.peer(1), new Digests(null, null, List.of())));
+            IntStream.range(0, ticks + 2).forEach(_ -> effects.addAll(connector.tick()));
+            assertThat(pushes(effects)).isEqualTo(held);
+        }
+    }
+
+    /** A connector with so many records of a datagram each, and an edge that keeps them. */
+    private static Lone holding(int records) {
+        var connector = new Lone(Subscriptions.ALL, GossipSettings.DEFAULT, 1);
+        connector.on(
+                new Gossip.Published(
+                        IntStream.range(0, records)
+                                .mapToObj(i -> Lone.record(1, "s" + i, 2, RecordType.ENDPOINT, 900))
+                                .toList()));
+        connector.meetKeeper(1, new Nearness("s1", false));
+        return connector;
+    }
+
+    /** Within a tick, to as many questions as an edge may ask while it catches up. */
+    private static int answers(Lone connector, GossipMessage question) {
+        var effects = new ArrayList<>(connector.tick());
+        for (int i = 0; i < GossipSettings.TO_HUB_PEAK / 2; i++) {
+            effects.addAll(connector.receive(Lone.peer(1), question));
+        }
+        return pushes(effects);
+    }
+
+    private static int pushes(List<Gossip.Effect> effects) {
+        return (int)
+                effects.stream().filter(effect -> effect instanceof Gossip.Send(_, Push _)).count();
     }
 
     @Test

@@ -45,16 +45,16 @@ class WriterQuotasTest {
 
     @Test
     void whoIsTooFastIsHeardLater() {
-        for (int version = 1; version <= 5; version++) {
+        for (int version = 1; version <= 3; version++) {
             assertThat(push(endpoint(1, "s", version, 10))).isEmpty();
         }
-        var sixth = endpoint(1, "s", 6, 10);
-        assertThat(push(sixth)).containsExactly(Refusal.RATE);
-        assertThat(pulls(sixth)).as("a refusal for haste is not remembered").isTrue();
+        var fourth = endpoint(1, "s", 4, 10);
+        assertThat(push(fourth)).containsExactly(Refusal.RATE);
+        assertThat(pulls(fourth)).as("a refusal for haste is not remembered").isTrue();
 
         node.tick();
 
-        assertThat(push(sixth)).isEmpty();
+        assertThat(push(fourth)).isEmpty();
     }
 
     @Test
@@ -88,6 +88,17 @@ class WriterQuotasTest {
 
         assertThat(pulls(fourth)).isTrue();
         assertThat(push(fourth)).isEmpty();
+    }
+
+    @Test
+    void aRecordThatReplacesAnotherCountsTwice() {
+        node.on(new Gossip.Quoted(_ -> Quota.NODE));
+        int taken = 0;
+        while (push(Lone.record(1, "one", taken + 1, RecordType.ENDPOINT, 100)).isEmpty()) {
+            taken++;
+        }
+
+        assertThat(taken).isEqualTo(1 + Quota.NODE.burst() / 2);
     }
 
     @Test
