@@ -93,8 +93,12 @@ public final class Flights {
                     .name("flight")
                     .start(() -> {
                         try {
-                            gather(peer, at);
-                            Thread.sleep(pause.multipliedBy(RESTS));
+                            Thread.sleep(pause);
+                            // The other end may only have been the first to hear of a new plan.
+                            if (recorder.hasFailed(peer)) {
+                                gather(peer, at);
+                                Thread.sleep(pause.multipliedBy(RESTS));
+                            }
                         } catch (IOException | InterruptedException failed) {
                             LOG.warn(
                                     "what happened to the tunnel with {} is not on disk: {}",
@@ -109,10 +113,9 @@ public final class Flights {
 
     private void gather(String peer, Instant at) throws IOException, InterruptedException {
         var file = folder.resolve("%s-%s.txt".formatted(NAMED.format(at), peer));
-        Thread.sleep(pause);
         write(file, peer, at, List.of());
         LOG.info("the tunnel with {} has failed; its last minutes are in {}", peer, file);
-        for (int i = 0; i < ASKED; i++) {
+        for (int i = 0; i < ASKED && recorder.hasFailed(peer); i++) {
             var theirs =
                     lines(
                             peer,

@@ -3,16 +3,25 @@
 package io.selvedge.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 import static org.awaitility.Awaitility.await;
 
+import io.selvedge.model.Subject;
 import io.selvedge.node.status.FlightRecorder;
 import io.selvedge.paths.Health;
+import io.selvedge.paths.Observed;
 import io.selvedge.paths.PeerHealth;
+import io.selvedge.plan.CloudPlan;
+import io.selvedge.plan.Plan;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -67,5 +76,45 @@ class FlightsTest {
                         "try 999")
                 .doesNotContain("try 500", "no line", "asked yet");
         assertThat(folder.toFile().list()).hasSize(Flights.FILES_MAX);
+    }
+
+    @Test
+    void r7_aTunnelThatTheOtherEndRemovedFirstHasNotFailed(@TempDir Path data) {
+        var flights =
+                new Flights(
+                        "edge1",
+                        data,
+                        recorder,
+                        _ -> CompletableFuture.completedStage("0 path: none"),
+                        Duration.ofMillis(50));
+        fall("removed");
+        recorder.see(withoutPeers(), new Observed(List.of(), List.of(), new TreeSet<>()), Map.of());
+        fall("fallen");
+
+        flights.failed("removed");
+        flights.failed("fallen");
+
+        var folder = data.resolve(Flights.FOLDER).toFile();
+        await().during(Duration.ofMillis(300))
+                .untilAsserted(() ->
+                        assertThat(folder.list()).singleElement(STRING).endsWith("-fallen.txt"));
+    }
+
+    private void fall(String peer) {
+        recorder.see(new PeerHealth(peer, Health.CARRIES, 0, null));
+        recorder.see(new PeerHealth(peer, Health.DEAD, 0, null));
+    }
+
+    private static Plan withoutPeers() {
+        return new Plan(
+                new Subject("beijing", "edge1"),
+                null,
+                new TreeMap<>(),
+                new TreeMap<>(),
+                new TreeMap<>(),
+                new TreeMap<>(),
+                new TreeMap<>(),
+                new TreeMap<>(),
+                CloudPlan.NONE);
     }
 }

@@ -147,6 +147,12 @@ public final class FlightRecorder {
                         .toList();
     }
 
+    /** Whether a failure is kept of a peer: none of one who is planned no more. */
+    public synchronized boolean hasFailed(String peer) {
+        var tape = tapes.get(peer);
+        return tape != null && !tape.beforeFailure.isEmpty();
+    }
+
     private void failed(String peer, Tape tape) {
         tape.beforeFailure = tape.all().toList();
         listener.accept(peer);
