@@ -121,15 +121,11 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
                 attempt(refused, key.key(), () -> load(key));
             }
         }
+        int loaded = diff.add().isEmpty() ? 0 : vici.call("get-conns").texts("conns").size();
         for (var planned : diff.add()) {
             if (planned.resource() instanceof IpsecResource.Connection connection) {
-                attempt(
-                        refused,
-                        connection.key(),
-                        () ->
-                                vici.call(
-                                        "load-conn",
-                                        ConnectionMessage.of(connection, charon.settings(), esp)));
+                var message = ConnectionMessage.of(connection, charon.settings(), esp, loaded++);
+                attempt(refused, connection.key(), () -> vici.call("load-conn", message));
             }
         }
         for (String key : diff.remove()) {

@@ -29,21 +29,26 @@ final class ConnectionMessage {
 
     /**
      * @param esp where the daemon that runs encrypts
+     * @param loaded how many connections it holds already
      */
-    static Message of(Connection connection, CharonSettings daemon, Esp esp) {
+    static Message of(Connection connection, CharonSettings daemon, Esp esp, int loaded) {
         return Message.builder()
                 .section(
                         connection.name(),
-                        settings(connection, daemon.natPort(), children(connection, daemon, esp)))
+                        settings(
+                                connection,
+                                daemon.natPort(),
+                                AnyAddress.after(loaded),
+                                children(connection, daemon, esp)))
                 .build();
     }
 
-    private static Message settings(Connection connection, int natPort, Message children) {
-
+    private static Message settings(
+            Connection connection, int natPort, AnyAddress any, Message children) {
         boolean anywhere = connection.remoteAddresses().isEmpty();
         var remote =
                 anywhere
-                        ? List.of("%any")
+                        ? any.remote()
                         : connection.remoteAddresses().stream().map(IpAddress::toString).toList();
         var settings =
                 Message.builder()
@@ -59,7 +64,9 @@ final class ConnectionMessage {
                         .section("local", auth(connection.localId(), connection.localKey()))
                         .section("remote", auth(connection.remoteId(), connection.remoteKey()))
                         .section("children", children);
-        if (!anywhere) {
+        if (anywhere) {
+            settings.list("local_addrs", any.local());
+        } else {
             settings.put("remote_port", Integer.toString(connection.remotePort()));
             if (connection.remotePort() != Connection.IKE_PORT && natPort != 0) {
                 // From port 500 it would leave out the marker that any other port expects (RFC

@@ -115,15 +115,19 @@ abstract class CharonContract extends IpsecBackendContract {
     @Override
     protected void loadForeignConnection(String name) throws IOException {
         try (var vici = new ViciClient(leftCharon.socket(), Duration.ofSeconds(5))) {
-            var any = Message.builder().put("auth", "pubkey").build();
-            var connection =
-                    Message.builder()
-                            .put("version", "2")
-                            .section("local", any)
-                            .section("remote", any)
-                            .build();
-            vici.call("load-conn", Message.builder().section(name, connection).build());
+            vici.call("load-conn", waiting(name));
         }
+    }
+
+    private static Message waiting(String name) {
+        var auth = Message.builder().put("auth", "pubkey").put("id", name).build();
+        var connection =
+                Message.builder()
+                        .put("version", "2")
+                        .section("local", auth)
+                        .section("remote", auth)
+                        .build();
+        return Message.builder().section(name, connection).build();
     }
 
     @Override
@@ -173,6 +177,23 @@ abstract class CharonContract extends IpsecBackendContract {
 
         assertThat(left.associations().getFirst().children().getFirst().packetsOut())
                 .isGreaterThanOrEqualTo(3);
+    }
+
+    @Test
+    void q3_theLastOfThousandsWhoWaitIsFoundByItsPeer() throws IOException {
+        int crowd = AnyAddress.ALIKE * AnyAddress.RANK_MAX;
+        try (var vici = new ViciClient(rightCharon.socket(), Duration.ofSeconds(5))) {
+            for (int i = 0; i < crowd; i++) {
+                vici.call("load-conn", waiting("other" + i));
+            }
+            connect();
+
+            assertThat(vici.stream("list-conns", "list-conn", Message.EMPTY).getLast().sections())
+                    .hasSize(1)
+                    .allSatisfy((_, last) ->
+                            assertThat(last.texts("remote_addrs"))
+                                    .contains("%any", "0.0.0.0/3", "e000:0:0:0:0:0:0:0/3"));
+        }
     }
 
     /** As the paths of a node do. */

@@ -63,7 +63,8 @@ class ConnectionMessageTest {
         return ConnectionMessage.of(
                         connection,
                         CharonSettings.relay(Path.of("/run/x"), Path.of("/no/charon")),
-                        Esp.USERSPACE)
+                        Esp.USERSPACE,
+                        0)
                 .section(connection.name());
     }
 
@@ -100,7 +101,7 @@ class ConnectionMessageTest {
                                                 ends,
                                                 ends))
                                 .map(each ->
-                                        ConnectionMessage.of(each, daemon, Esp.KERNEL)
+                                        ConnectionMessage.of(each, daemon, Esp.KERNEL, 0)
                                                 .section(each.name())
                                                 .section("children")
                                                 .section(each.child())
