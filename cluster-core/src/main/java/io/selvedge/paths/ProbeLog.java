@@ -19,6 +19,12 @@ public final class ProbeLog {
     /** How many probes of the silent one must have been in vain meanwhile. */
     static final int IN_VAIN = 2;
 
+    /**
+     * So many answers of the witness tell by themselves: of probes that cannot be sent, or whose
+     * prober is replaced, no timeout is heard.
+     */
+    static final int MISSES_UNTOLD = 20;
+
     /** How long an answer proves that a path works. */
     static final long FRESH_MILLIS = 900;
 
@@ -59,8 +65,8 @@ public final class ProbeLog {
 
     /** Whether {@code address} was asked in vain while {@code witness} answered several times. */
     boolean isSilent(IpAddress address, IpAddress witness, long now) {
-        return missed(address, witness, now) >= MISSES
-                && inVain.getOrDefault(address, 0) >= IN_VAIN;
+        boolean asked = inVain.getOrDefault(address, 0) >= IN_VAIN;
+        return missed(address, witness, now) >= (asked ? MISSES : MISSES_UNTOLD);
     }
 
     /** How often {@code witness}, who answers now, did so since {@code address} last did. */

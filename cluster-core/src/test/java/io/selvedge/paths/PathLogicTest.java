@@ -221,11 +221,22 @@ class PathLogicTest {
         step(direct, routes(), 0);
         probes.answered(PEER, 0);
         probes.timedOut(PEER);
-        for (int i = 0; i < 4 * ProbeLog.MISSES; i++) {
+        for (int i = 0; i < ProbeLog.MISSES_UNTOLD; i++) {
             probes.answered(RELAY, i * 80L);
             assertThat(step(direct, routes(), i * 80L).left()).isEmpty();
         }
         probes.timedOut(PEER);
+        assertThat(step(direct, routes(), 1_600).left()).containsOnlyKeys("node2");
+    }
+
+    @Test
+    void aPathWhoseProbesNobodyTellsOfIsLeftLater() {
+        step(direct, routes(), 0);
+        for (int i = 0; i < ProbeLog.MISSES_UNTOLD; i++) {
+            probes.answered(RELAY, i * 80L);
+            step(direct, routes(), i * 80L);
+        }
+        probes.answered(RELAY, 1_600);
         assertThat(step(direct, routes(), 1_600).left()).containsOnlyKeys("node2");
     }
 
