@@ -2,24 +2,24 @@
 // Copyright the Selvedge authors
 package io.selvedge.fabric.gossip;
 
-import io.selvedge.fabric.index.RecordSet;
 import java.time.Instant;
 
 /**
- * What a neighbour has been sent of late because it asked, in bytes. To catch up it may need all
- * that is held, as fast as that goes, and some of it twice; who asks for more asks for the same
- * again and again, and gets a trickle. Owned by one thread.
+ * What a neighbour has been sent of late because it asked, in bytes. To catch up it may need its
+ * whole share of the records, as fast as that goes, and again what was lost; beyond twice that it
+ * gets a trickle. Owned by one thread.
  */
 final class AnswerDebt {
-    /** Forgiven each second: a dozen datagrams, and all that is held in ten minutes. */
-    static final long TRICKLE = 12L * SignedDatagram.COST_MIN;
+    /** Forgiven each second: a dozen datagrams, and its share in ten minutes. */
+    private static final long TRICKLE = 12L * SignedDatagram.COST_MIN;
 
-    private static final long ALL_IN_SECONDS = 600;
+    private static final long SHARE_SECONDS = 600;
 
-    /** For comparisons, however little is held. */
-    static final long SLACK = 64L * SignedDatagram.COST_MIN;
+    /** For comparisons, however small its share. */
+    private static final long SLACK = 64L * SignedDatagram.COST_MIN;
 
     private long owed;
+    private long share;
     private long forgivenAt;
 
     /** Notes a datagram, or a slot that may take one of its own, with so many bytes of records. */
@@ -27,11 +27,29 @@ final class AnswerDebt {
         owed += SignedDatagram.COST_MIN + recordBytes;
     }
 
-    boolean isExcessive(RecordSet held, Instant now) {
-        long all = held.bytes() + (long) held.size() * SignedDatagram.COST_MIN;
-        long millis = Math.clamp(now.toEpochMilli() - forgivenAt, 0, 2_000 * ALL_IN_SECONDS);
-        owed = Math.max(0, owed - millis * (TRICKLE + all / ALL_IN_SECONDS) / 1_000);
+    /** Notes that it may hear of so many records, of so many bytes in all. */
+    void share(long records, long bytes) {
+        share = records * SignedDatagram.COST_MIN + bytes;
+    }
+
+    /** Whether it may be answered. */
+    boolean isBearable(Instant now) {
+        return left(now) > 0;
+    }
+
+    /** The same, with enough left for the steps that follow. */
+    boolean affords(Depth step, Instant now) {
+        return left(now) > step.reserve(SLACK);
+    }
+
+    boolean isForgiven(Instant now) {
+        return left(now) == SLACK + 2 * share;
+    }
+
+    private long left(Instant now) {
+        long millis = Math.clamp(now.toEpochMilli() - forgivenAt, 0, 2_000 * SHARE_SECONDS);
+        owed = Math.max(0, owed - millis * (TRICKLE + share / SHARE_SECONDS) / 1_000);
         forgivenAt = now.toEpochMilli();
-        return owed > SLACK + 2 * all;
+        return SLACK + 2 * share - owed;
     }
 }

@@ -157,7 +157,7 @@ final class AntiEntropy {
         for (long hash : added) {
             var index = records.index(hash);
             if (index != null && index.size() <= LISTED_MAX && neighbourhood.hears(to, index)) {
-                offerAll(to, index);
+                offerAll(to, index, turn);
             }
         }
         neighbourhood.push(turn); // Before the summary, which would have it ask for the same.
@@ -213,7 +213,7 @@ final class AntiEntropy {
         for (var index : common(from, range)) {
             var digest = theirs.remove(index.scope());
             if (digest == null) {
-                room = room && offerAll(from, index);
+                room = room && offerAll(from, index, turn);
             } else if (!digest.equals(index.digest())) {
                 if (index.size() <= LISTED_MAX) {
                     small.add(index.scope());
@@ -241,10 +241,10 @@ final class AntiEntropy {
     }
 
     /** False once there is no more room: a later exchange finds the rest. */
-    private boolean offerAll(Neighbour to, ScopeIndex index) {
+    private boolean offerAll(Neighbour to, ScopeIndex index, GossipEffects turn) {
         to.costs(index.size());
         return index.entries(null, null).stream()
-                .allMatch(entry -> neighbourhood.answer(to, index, entry));
+                .allMatch(entry -> neighbourhood.answer(to, index, entry, turn));
     }
 
     void receive(Neighbour from, GossipMessage.Listing listing, GossipEffects turn) {
@@ -262,7 +262,7 @@ final class AntiEntropy {
             var told = theirs.remove(entry.slotHash());
             var difference = Difference.between(entry, told);
             if (difference.theyLack() && index != null && from.covers(index.hash())) {
-                neighbourhood.answer(from, index, entry);
+                neighbourhood.answer(from, index, entry, turn);
             }
             if (difference.weLack() && told != null) {
                 want(from, entry.slotHash(), Difference.highest(told), lacking);
@@ -281,7 +281,7 @@ final class AntiEntropy {
             for (var slot : pull.slots()) {
                 var entry = index.entry(slot);
                 if (entry != null) {
-                    neighbourhood.answer(from, index, entry);
+                    neighbourhood.answer(from, index, entry, turn);
                 }
             }
         }
@@ -301,9 +301,9 @@ final class AntiEntropy {
     }
 
     private void say(Neighbour to, GossipMessage message, GossipEffects turn) {
-        if (neighbourhood.send(to, message, turn)) {
+        if (to.mayBeAnswered(turn.now) && neighbourhood.send(to, message, turn)) {
             to.costs(SIGNATURE);
-            to.debt().add(0);
+            to.getsAnswer(0);
         }
     }
 

@@ -285,12 +285,13 @@ public final class Gossip {
         var neighbour = neighbourhood.get(from);
         if (neighbour != null) {
             neighbour.answered(turn.now);
+            neighbourhood.weigh(neighbour, turn);
         }
         if (message instanceof GossipMessage.Push(var pushed)) {
             pushed.forEach(bytes -> take(bytes, from, neighbour, turn));
         } else if (neighbour == null) {
             turn.refuse(from, Refusal.NOT_A_NEIGHBOUR, "it cannot be reached from here yet");
-        } else if (!neighbour.mayAsk(turn.now) || neighbourhood.isSated(neighbour, turn)) {
+        } else if (!neighbour.mayAsk(turn.now)) {
             turn.refuse(from, Refusal.RATE, "answering it costs too much");
         } else {
             converse(neighbour, message, turn);
@@ -340,12 +341,8 @@ public final class Gossip {
     private void answer(SignedRecord outweighed, @Nullable Neighbour from, GossipEffects turn) {
         var index = records.index(outweighed.scope());
         var entry = index == null ? null : index.entry(outweighed.slotHash());
-        if (from != null
-                && index != null
-                && entry != null
-                && neighbourhood.hears(from, index)
-                && !neighbourhood.isSated(from, turn)) {
-            neighbourhood.answer(from, index, entry);
+        if (from != null && index != null && entry != null && neighbourhood.hears(from, index)) {
+            neighbourhood.answer(from, index, entry, turn);
         }
     }
 

@@ -37,7 +37,6 @@ final class Neighbour {
     private final TokenBucket forgeries;
     private final TokenBucket effort;
     private final @Nullable HubPace toHub;
-    private final AnswerDebt debt = new AnswerDebt();
 
     private Nearness nearness;
     private boolean told;
@@ -50,6 +49,8 @@ final class Neighbour {
     private long answeredIn = -1;
     private long toldIn = -1;
     private long openedIn = -1;
+    private @Nullable AnswerDebt debt;
+    private long weighedIn = -1;
 
     /** A digest, and what it is over. */
     private record Compared(long revision, Bytes kept, Bytes known, Bytes digest) {
@@ -140,6 +141,7 @@ final class Neighbour {
             return false;
         }
         told = true;
+        weighedIn = -1;
         all = interests.all();
         announced = all ? ScopeHashes.NONE : after;
         return true;
@@ -200,8 +202,27 @@ final class Neighbour {
         return outbox;
     }
 
-    AnswerDebt debt() {
-        return debt;
+    /** True once a tick, and after it has announced other scopes. */
+    boolean takeWeighing(long tick) {
+        boolean due = weighedIn != tick;
+        weighedIn = tick;
+        return due;
+    }
+
+    /** Has its answers counted from now on; null for not at all. */
+    void owes(@Nullable AnswerDebt counted) {
+        debt = counted;
+    }
+
+    boolean mayBeAnswered(Instant now) {
+        return debt == null || debt.isBearable(now);
+    }
+
+    /** Notes a datagram or a slot that it has asked for. */
+    void getsAnswer(int recordBytes) {
+        if (debt != null) {
+            debt.add(recordBytes);
+        }
     }
 
     boolean maySend(Instant now) {
@@ -224,6 +245,7 @@ final class Neighbour {
     boolean affords(Depth step, Instant now) {
         return effort.left(now) > step.reserve(EFFORT)
                 && allowance.left(now) > step.reserve(settings.budgetBytes())
+                && (debt == null || debt.affords(step, now))
                 && (toHub == null || toHub.left(now) > step.reserve(GossipSettings.TO_HUB_BURST));
     }
 

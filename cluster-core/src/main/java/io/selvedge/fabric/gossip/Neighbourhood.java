@@ -3,6 +3,7 @@
 package io.selvedge.fabric.gossip;
 
 import io.selvedge.fabric.gossip.Gossip.Send;
+import io.selvedge.fabric.index.Buckets;
 import io.selvedge.fabric.index.RecordSet;
 import io.selvedge.fabric.index.ScopeIndex;
 import io.selvedge.fabric.index.SlotRecords;
@@ -14,6 +15,7 @@ import io.selvedge.model.Subject;
 import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.GossipMessage;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
@@ -49,6 +51,10 @@ final class Neighbourhood {
     private final LinkedHashSet<Neighbour> differing = new LinkedHashSet<>();
     private final LinkedHashSet<Neighbour> uncompared = new LinkedHashSet<>();
     private final Map<Subject, HubPace> toHubs = new HashMap<>();
+
+    /** Also of those who are gone: a new tunnel forgives nothing. */
+    private final Map<Subject, AnswerDebt> debts = new HashMap<>();
+
     private @Nullable TokenBucket total;
     private Function<Subject, Clearance> clearances = _ -> Clearance.ALL;
     private long clearancesTold;
@@ -91,6 +97,9 @@ final class Neighbourhood {
         agent = near.agent();
         newsIn = turn.tick;
         byId.keySet().retainAll(live.keySet());
+        debts.entrySet()
+                .removeIf(each ->
+                        !live.containsKey(each.getKey()) && each.getValue().isForgiven(turn.now));
         var met = new ArrayList<Neighbour>();
         live.forEach((id, nearness) -> {
             var known = byId.get(id);
@@ -227,21 +236,36 @@ final class Neighbourhood {
         return room;
     }
 
-    /** As {@link #offer}, for what the neighbour has asked for. */
-    boolean answer(Neighbour to, ScopeIndex index, SlotRecords entry) {
+    /** As {@link #offer}, for what the neighbour has asked for; false also when that is enough. */
+    boolean answer(Neighbour to, ScopeIndex index, SlotRecords entry, GossipEffects turn) {
+        if (!to.mayBeAnswered(turn.now)) {
+            return false;
+        }
         int waited = to.outbox().size();
         boolean room = offer(to, index, entry);
         if (to.outbox().size() > waited) {
-            to.debt().add(entry.bytes());
+            to.getsAnswer(entry.bytes());
         }
         return room;
     }
 
-    /** Whether a node that keeps all has answered an edge or a cloud agent more than enough. */
-    boolean isSated(Neighbour asking, GossipEffects turn) {
-        return asking.debt().isExcessive(records, turn.now)
-                && kept.all()
-                && !asking.nearness().hub();
+    /** Where all is kept, has what an edge or a cloud agent asks for counted against its share. */
+    void weigh(Neighbour asking, GossipEffects turn) {
+        if (!kept.all() || asking.nearness().hub()) {
+            asking.owes(null);
+        } else if (asking.takeWeighing(turn.tick)) {
+            long heard =
+                    asking.holdsAll()
+                            ? records.size()
+                            : Arrays.stream(asking.announced().range(Buckets.Range.ALL))
+                                    .mapToObj(records::index)
+                                    .filter(index -> index != null && hears(asking, index))
+                                    .mapToLong(ScopeIndex::size)
+                                    .sum();
+            var debt = debts.computeIfAbsent(asking.id(), _ -> new AnswerDebt());
+            debt.share(heard, heard * (records.bytes() / Math.max(1, records.size())));
+            asking.owes(debt);
+        }
     }
 
     /** Lets those whose allowance was spent have another try. */

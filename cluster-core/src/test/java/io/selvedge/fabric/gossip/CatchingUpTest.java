@@ -8,11 +8,13 @@ import io.selvedge.fabric.gossip.Gossip.Nearness;
 import io.selvedge.fabric.trust.Subscriptions;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
+import io.selvedge.wire.GossipMessage.Digests;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -59,6 +61,31 @@ class CatchingUpTest {
                 new Gossip.Neighbours(
                         "s1", who == Away.AGENT, new TreeMap<>(Map.of(Lone.peer(1), HUB))));
 
+        assertAgree(who, other, restless, secondsMax);
+    }
+
+    @Test
+    void p5_anEdgeThatHasAskedForTooMuchStillGetsAndGivesAll() {
+        var edge = new Lone(Subscriptions.of(Scope.OfService.SHELVES), GossipSettings.DEFAULT, 2);
+        hub.on(records(Away.EDGE, 3_000, 1));
+        hub.on(records(Away.EDGE, 100, 2));
+        edge.on(records(Away.EDGE, 3_000, 1));
+        edge.on(records(Away.EDGE, 20, 3));
+        hub.meet(1, new Nearness("s1", false));
+        hub.receive(Lone.peer(1), Lone.interests(Scope.OfService.SHELVES.toArray(Scope[]::new)));
+        int answered = 0;
+        for (int tick = 0; tick < 400; tick++) {
+            answered =
+                    hub.tick().size()
+                            + hub.receive(Lone.peer(1), new Digests(null, null, List.of())).size();
+        }
+        assertThat(answered).as("datagrams in the last tick").isLessThan(10);
+        edge.meet(1, HUB);
+
+        assertAgree(Away.EDGE, edge, false, 60);
+    }
+
+    private void assertAgree(Away who, Lone other, boolean restless, int secondsMax) {
         for (int tick = 0; tick < 2 * secondsMax && differing(other) > 0; tick++) {
             if (restless) {
                 bothLearn(who, other);

@@ -129,6 +129,22 @@ class FloodTest {
     }
 
     @Test
+    void neitherRecordsOfOthersNorANewTunnelGiveItMore() {
+        var connector = holding(20);
+        connector.on(
+                new Gossip.Published(IntStream.range(0, NODES).mapToObj(i -> record(i)).toList()));
+        var question = new Listing(Lone.FABRIC, null, null, List.of());
+        IntSupplier byANewTunnel =
+                () -> {
+                    connector.on(new Gossip.Neighbours("s0", new TreeMap<>()));
+                    connector.meetKeeper(1, new Nearness("s1", false));
+                    return answers(connector, question) + answers(connector, question);
+                };
+
+        assertThat(IntStream.generate(byANewTunnel).limit(80).sum()).isBetween(80 * 4, 80 * 12);
+    }
+
+    @Test
     void whoHasNothingGetsAllTwiceAsFastAsItGoes() {
         int held = 1_280;
         var connector = holding(held);
