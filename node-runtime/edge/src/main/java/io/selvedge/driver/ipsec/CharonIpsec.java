@@ -121,7 +121,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
                 attempt(refused, key.key(), () -> load(key));
             }
         }
-        int loaded = diff.add().isEmpty() ? 0 : vici.call("get-conns").texts("conns").size();
+        int loaded = diff.add().isEmpty() ? 0 : staying(diff);
         for (var planned : diff.add()) {
             if (planned.resource() instanceof IpsecResource.Connection connection) {
                 var message = ConnectionMessage.of(connection, charon.settings(), esp, loaded++);
@@ -136,6 +136,13 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
                     "the IKE daemon refused %d of %d changes: %s"
                             .formatted(refused.size(), diff.size(), String.join("; ", refused)));
         }
+    }
+
+    private int staying(Diff<IpsecResource> diff) throws IOException {
+        return (int)
+                vici.call("get-conns").texts("conns").stream()
+                        .filter(name -> !diff.remove().contains("connection " + name))
+                        .count();
     }
 
     private interface Step {
