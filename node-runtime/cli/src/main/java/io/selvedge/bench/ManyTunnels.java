@@ -82,8 +82,10 @@ record ManyTunnels(Path manifests, Crowd crowd, Progress progress) implements Be
                 site.begin();
             }
             var jvm = process(lab.process(CONNECTOR).pid().orElseThrow());
+            var former = ProcessHandle.of(daemon(data)).orElseThrow();
+            former.destroyForcibly();
+            former.onExit().join(); // Its whole life now counts among the JVM's commands.
             var before = jvm.time();
-            ProcessHandle.of(daemon(data)).ifPresent(ProcessHandle::destroyForcibly);
             double seconds = connect(sites);
             return List.of(
                     new Figure(
