@@ -126,6 +126,7 @@ class PathsActorTest {
     void leavesAPathThatFallsSilentAndKeepsItsTunnel() {
         comeToTheDirectPath();
         for (int i = 0; i < 12; i++) {
+            Objects.requireNonNull(probers.get(IpResource.PROBE_TOS)).missed(fabric.address(2));
             answer(0, 0);
         }
         awaitWay(Way.RELAY);
