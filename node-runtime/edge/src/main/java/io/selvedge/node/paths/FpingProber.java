@@ -104,12 +104,16 @@ public final class FpingProber implements Prober {
                     : List.of("--loop", "--period=" + periodMillis, "--timeout=" + timeoutMillis);
         }
 
-        /** For an alert: as many probes as it has time for. */
-        private static List<String> fast(int periodMillis) {
+        /**
+         * For an alert: as many probes as it has time for. Of a path two have timed out by when the
+         * relay has answered five times.
+         */
+        private List<String> fast(int periodMillis) {
+            long periods = this == PATH ? 4 : 5;
             return List.of(
                     "--count=" + Alertness.PROBES,
                     "--period=" + periodMillis,
-                    "--timeout=" + Math.clamp(5L * periodMillis, 500, 7_500));
+                    "--timeout=" + Math.clamp(periods * periodMillis, 500, 7_500));
         }
     }
 
@@ -267,7 +271,7 @@ public final class FpingProber implements Prober {
                     LockSupport.park(this);
                 } else if (!(fast.isEmpty()
                         ? read(use.pace(), calmly, false)
-                        : read(Use.fast(fastMillis()), fast, true))) {
+                        : read(use.fast(fastMillis()), fast, true))) {
                     LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(1));
                 } else if (fast.isEmpty() && use.isEachAnew() && !woken) {
                     LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(use.periodMillis));
