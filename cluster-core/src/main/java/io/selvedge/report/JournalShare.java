@@ -19,6 +19,14 @@ public final class JournalShare {
     /** What a message's commit costs. */
     static final int COMMIT = 4;
 
+    /** The same for a new epoch, which an honest node asks for once in the life of its disk. */
+    static final int EPOCH = 28;
+
+    /** The messages that a gateway looks at: twice what the share has room for, as some come again. */
+    public static final int MESSAGES_PER_SECOND = 2 * PER_SECOND / COMMIT;
+
+    public static final int MESSAGES_AT_ONCE = 2 * AT_ONCE / COMMIT;
+
     private final TokenBucket left;
     private @Nullable Receipt last;
 
@@ -66,7 +74,7 @@ public final class JournalShare {
         return COMMIT
                 + switch (message) {
                     case ReportMessage.Batch batch -> batch.reports().size();
-                    case ReportMessage.Hello _ -> 1;
+                    case ReportMessage.Hello _ -> EPOCH;
                 };
     }
 }

@@ -38,6 +38,9 @@ public record GossipSettings(
     /** A second, while it catches up: so many cost a connector a twentieth of a processor. */
     public static final int TO_HUB_PEAK = 32;
 
+    /** What a hub holds them to: their summaries come on top. */
+    public static final int HUB_HEARS = TO_HUB_PEAK * 9 / 8;
+
     /** Before that pace holds: one for each member of a large Community. */
     public static final int TO_HUB_BURST = 128;
 

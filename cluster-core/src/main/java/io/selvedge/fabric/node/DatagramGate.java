@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.fabric.node;
 
+import io.selvedge.fabric.gossip.HubPace;
 import io.selvedge.fabric.gossip.GossipSettings;
 import io.selvedge.fabric.gossip.Recent;
 import io.selvedge.fabric.gossip.Refusal;
@@ -26,6 +27,9 @@ final class DatagramGate {
     /** Longer ones carry news, and do not come again. */
     private static final int SHORT = 512;
 
+    /** What a datagram counts more that was proven and read, only to be one too many. */
+    private static final int FINE = 2;
+
     /** For bytes that were proven before. */
     private static final Verifier KNOWN = (_, _, _) -> true;
 
@@ -38,7 +42,13 @@ final class DatagramGate {
     private final Verifier verifier;
     private final SenderRates<Subject> rates;
 
-    DatagramGate(Verifier verifier, GossipSettings settings) {
+    /** Of those who keep a {@link HubPace} towards this node. */
+    private final SenderRates<Subject> paces = SenderRates.counting(GossipSettings.HUB_HEARS, GossipSettings.TO_HUB_BURST + GossipSettings.HUB_HEARS);
+
+    private final Subject self;
+
+    DatagramGate(Subject self, Verifier verifier, GossipSettings settings) {
+        this.self = self;
         this.verifier = verifier;
         this.rates = SenderRates.of(settings);
     }
@@ -61,7 +71,8 @@ final class DatagramGate {
             if (!grant.payload().recordKey().equals(datagram.sender())) {
                 return new TurnedAway(Refusal.WRONG_KEY, "not signed with the key of its grant");
             }
-            if (!rates.take(from, bytes.size(), now)) {
+            boolean paced = isHub(view) && !grant.payload().isHub();
+            if (!rates.take(from, bytes.size(), now) || (paced && !paces.take(from, 0, now))) {
                 return new TurnedAway(Refusal.RATE, "its sender sends too much");
             }
             var message = datagram.message(proven.get(bytes) == null ? verifier : KNOWN);
@@ -75,5 +86,15 @@ final class DatagramGate {
         } catch (MalformedRecord malformed) {
             return new TurnedAway(Refusal.MALFORMED, String.valueOf(malformed.getMessage()));
         }
+    }
+
+    /** What it let in of a node went beyond some rate: a hub hears less of that one. */
+    void fine(Subject node) {
+        paces.fine(node, FINE);
+    }
+
+    private boolean isHub(View view) {
+        var own = view.grant(self);
+        return own != null && own.payload().isHub();
     }
 }

@@ -106,7 +106,7 @@ public final class FabricNode {
             GossipSettings settings) {
         this.self = self;
         this.verifier = verifier;
-        this.gate = new DatagramGate(verifier, settings);
+        this.gate = new DatagramGate(self.subject(), verifier, settings);
         this.gossip = new Gossip(Set.of(self.signer().key()), held, this::isGenuine, settings);
         var above = highest(held, reserved);
         this.own =
@@ -236,8 +236,12 @@ public final class FabricNode {
             case DatagramGate.TurnedAway(var cause, var why) -> refuse(from.toString(), cause, why);
             case DatagramGate.Admitted(var node, GossipMessage.Detour _) ->
                     effects.add(new FabricEffect.DetourHeard(node));
-            case DatagramGate.Admitted(var node, var message) ->
-                    gossip(new Gossip.Received(node, message), now, random);
+            case DatagramGate.Admitted(var node, var message) -> {
+                gossip(new Gossip.Received(node, message), now, random);
+                if (effects.stream().anyMatch(each -> each instanceof FabricEffect.Refused(_, var cause, _) && cause == Refusal.RATE)) {
+                    gate.fine(node);
+                }
+            }
         }
     }
 

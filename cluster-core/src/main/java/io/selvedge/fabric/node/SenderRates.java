@@ -36,6 +36,11 @@ public final class SenderRates<S> {
         this.burst = burst;
     }
 
+    /** In datagrams, which are taken as if they had no bytes. */
+    public static <S> SenderRates<S> counting(long perSecond, long burst) {
+        return new SenderRates<>(perSecond * SignedDatagram.COST_MIN, burst * SignedDatagram.COST_MIN);
+    }
+
     /** A quarter more than what a neighbour that keeps to its own budget sends. */
     public static <S> SenderRates<S> of(GossipSettings settings) {
         return new SenderRates<>(
@@ -51,5 +56,13 @@ public final class SenderRates<S> {
         }
         allowance.take(Math.max(SignedDatagram.COST_MIN, bytes));
         return true;
+    }
+
+    /** Counts so many datagrams more of one that was taken from; may overdraw. */
+    void fine(S from, int datagrams) {
+        var allowance = senders.get(from);
+        if (allowance != null) {
+            allowance.take((long) datagrams * SignedDatagram.COST_MIN);
+        }
     }
 }

@@ -2,6 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.report;
 
+import io.selvedge.fabric.node.SenderRates;
+import io.selvedge.model.Subject;
+import io.selvedge.report.JournalShare;
+import io.selvedge.node.status.SteadyClock;
 import io.selvedge.fabric.record.Envelope;
 import io.selvedge.fabric.record.RecordVerifier;
 import io.selvedge.fabric.trust.View;
@@ -33,6 +37,7 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
     private final Room toGateway = new Room();
     private final RecordVerifier verifier = new RecordVerifier();
     private final ReportRates rates = new ReportRates();
+    private final SenderRates<Subject> shares = SenderRates.counting(JournalShare.MESSAGES_PER_SECOND, JournalShare.MESSAGES_AT_ONCE);
     private final Supplier<@Nullable View> view;
     private final Receiver receiver;
 
@@ -103,7 +108,8 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
                 && node != null
                 && grant != null
                 && grant.payload().recordKey().equals(sender.key())
-                && rates.take(believed, node, sender.bytes());
+                && (grant.payload().isHub() || shares.take(node, 0, SteadyClock.CLOCK.instant()))
+&& rates.take(believed, node, sender.bytes());
     }
 
     /** For a bounded number of messages. Thread-safe. */

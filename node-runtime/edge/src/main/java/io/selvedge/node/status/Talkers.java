@@ -23,7 +23,7 @@ public final class Talkers {
 
     static final int AT_ONCE = GossipSettings.TO_HUB_AT_ONCE * 5 / 4;
 
-    static final int PEAK = GossipSettings.TO_HUB_PEAK * 9 / 8;
+    static final int PEAK = GossipSettings.HUB_HEARS;
 
     /** For so long datagrams may be held up on their way, and then come all at once. */
     static final int LATE_SECONDS = 3;
@@ -36,14 +36,11 @@ public final class Talkers {
 
         Door(int perSecond) {
             this(
-                    rates(perSecond, AT_ONCE),
-                    rates(PEAK, GossipSettings.TO_HUB_BURST + LATE_SECONDS * PEAK));
+                    SenderRates.counting(perSecond, AT_ONCE),
+                    SenderRates.counting(PEAK, GossipSettings.TO_HUB_BURST + LATE_SECONDS * PEAK));
         }
 
-        private static SenderRates<IpAddress> rates(long perSecond, long atOnce) {
-            return new SenderRates<>(
-                    perSecond * SignedDatagram.COST_MIN, atOnce * SignedDatagram.COST_MIN);
-        }
+        
     }
 
     public void gossiped(IpAddress from, Instant now) {

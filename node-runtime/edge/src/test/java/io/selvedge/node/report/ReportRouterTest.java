@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.report;
 
+import io.selvedge.report.JournalShare;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.nft.SenderLimit;
@@ -57,11 +58,23 @@ class ReportRouterTest {
         assertThat(heard).containsExactly(new Hello(7, 0));
     }
 
+    @Test
+    void ofAnEdgeLittleMoreIsReadThanTheJournalWouldTake() {
+        var hello = hello(fabric.signer(1));
+        for (int i = 0; i < 250; i++) {
+            router.accept(fabric.address(1), hello);
+        }
+        int flooded = heard.size();
+        assertThat(flooded).isBetween(JournalShare.MESSAGES_AT_ONCE, 200);
+
+        router.accept(fabric.address(2), hello(fabric.signer(2)));
+        assertThat(heard).hasSize(flooded + 1);
+    }
+
     /** Nothing here is ever done with. */
     @Test
     void countsWhatWaitsAndWhatFindsNoRoom() {
-        for (int i = 0; i < 300; i++) {
-            router.accept(fabric.address(1), hello(fabric.signer(1)));
+        for (int i = 0; i < 300; i++) { router.accept(fabric.address(0), hello(fabric.signer(0)));
         }
         assertThat(router.reports()).isEqualTo(new Backlog(256, 44));
         assertThat(router.answers()).isEqualTo(new Backlog(0, 0));
