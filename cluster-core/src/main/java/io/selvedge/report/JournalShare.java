@@ -22,7 +22,9 @@ public final class JournalShare {
     /** The same for a new epoch, which an honest node asks for once in the life of its disk. */
     static final int EPOCH = 28;
 
-    /** The messages that a gateway looks at: twice what the share has room for, as some come again. */
+    /**
+     * The messages that a gateway looks at: twice what the share has room for, as some come again.
+     */
     public static final int MESSAGES_PER_SECOND = 2 * PER_SECOND / COMMIT;
 
     public static final int MESSAGES_AT_ONCE = 2 * AT_ONCE / COMMIT;

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.fabric.node;
 
-import io.selvedge.fabric.gossip.HubPace;
 import io.selvedge.fabric.gossip.GossipSettings;
+import io.selvedge.fabric.gossip.HubPace;
 import io.selvedge.fabric.gossip.Recent;
 import io.selvedge.fabric.gossip.Refusal;
 import io.selvedge.fabric.gossip.SignedDatagram;
@@ -43,7 +43,10 @@ final class DatagramGate {
     private final SenderRates<Subject> rates;
 
     /** Of those who keep a {@link HubPace} towards this node. */
-    private final SenderRates<Subject> paces = SenderRates.counting(GossipSettings.HUB_HEARS, GossipSettings.TO_HUB_BURST + GossipSettings.HUB_HEARS);
+    private final SenderRates<Subject> paces =
+            SenderRates.counting(
+                    GossipSettings.HUB_HEARS,
+                    GossipSettings.TO_HUB_BURST + GossipSettings.HUB_HEARS);
 
     private final Subject self;
 

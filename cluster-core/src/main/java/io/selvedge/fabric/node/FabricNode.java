@@ -238,7 +238,10 @@ public final class FabricNode {
                     effects.add(new FabricEffect.DetourHeard(node));
             case DatagramGate.Admitted(var node, var message) -> {
                 gossip(new Gossip.Received(node, message), now, random);
-                if (effects.stream().anyMatch(each -> each instanceof FabricEffect.Refused(_, var cause, _) && cause == Refusal.RATE)) {
+                if (effects.stream()
+                        .anyMatch(each ->
+                                each instanceof FabricEffect.Refused(_, var cause, _)
+                                        && cause == Refusal.RATE)) {
                     gate.fine(node);
                 }
             }

@@ -38,7 +38,8 @@ public final class SenderRates<S> {
 
     /** In datagrams, which are taken as if they had no bytes. */
     public static <S> SenderRates<S> counting(long perSecond, long burst) {
-        return new SenderRates<>(perSecond * SignedDatagram.COST_MIN, burst * SignedDatagram.COST_MIN);
+        return new SenderRates<>(
+                perSecond * SignedDatagram.COST_MIN, burst * SignedDatagram.COST_MIN);
     }
 
     /** A quarter more than what a neighbour that keeps to its own budget sends. */

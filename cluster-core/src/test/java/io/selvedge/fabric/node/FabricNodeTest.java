@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.fabric.node;
 
-import java.util.function.IntFunction;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.fabric.gossip.GossipSettings;
@@ -46,6 +45,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.IntFunction;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -369,21 +369,34 @@ class FabricNodeTest {
 
     @Test
     void andLessOfOneWhoseRecordsComeTooFast() {
-        IntFunction<GossipMessage> push = i -> new GossipMessage.Push(List.of(endpointOfTwo(TestKeys.signer(2), i + 1L).bytes()));
+        IntFunction<GossipMessage> push =
+                i ->
+                        new GossipMessage.Push(
+                                List.of(endpointOfTwo(TestKeys.signer(2), i + 1L).bytes()));
 
         assertThat(provenInTenSeconds(0, 32, push)).isBetween(170, 220);
     }
 
     /** How many datagrams of edge 2 a node lets in. */
-    private int provenInTenSeconds(int receiver, int perSecond, IntFunction<GossipMessage> message) {
+    private int provenInTenSeconds(
+            int receiver, int perSecond, IntFunction<GossipMessage> message) {
         node = node(receiver);
         node.start(enrolment, NOW, random);
         node.on(new FabricInput.Reached(new TreeSet<>(Set.of(Statements.node(2)))), NOW, random);
         int proven = 0;
         for (int i = 0; i < 10 * perSecond; i++) {
-            var datagram = new FabricInput.Datagram(Statements.address(2), SignedDatagram.seal(TestKeys.signer(2), message.apply(i)));
+            var datagram =
+                    new FabricInput.Datagram(
+                            Statements.address(2),
+                            SignedDatagram.seal(TestKeys.signer(2), message.apply(i)));
             var effects = node.on(datagram, NOW.plusMillis(1_000L * i / perSecond), random);
-            proven += effects.stream().anyMatch(each -> each instanceof Refused(_, _, var why) && why.contains("sends too much")) ? 0 : 1;
+            proven +=
+                    effects.stream()
+                                    .anyMatch(each ->
+                                            each instanceof Refused(_, _, var why)
+                                                    && why.contains("sends too much"))
+                            ? 0
+                            : 1;
         }
         return proven;
     }

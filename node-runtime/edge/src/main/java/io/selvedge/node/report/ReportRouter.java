@@ -3,16 +3,16 @@
 package io.selvedge.node.report;
 
 import io.selvedge.fabric.node.SenderRates;
-import io.selvedge.model.Subject;
-import io.selvedge.report.JournalShare;
-import io.selvedge.node.status.SteadyClock;
 import io.selvedge.fabric.record.Envelope;
 import io.selvedge.fabric.record.RecordVerifier;
 import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordKey;
+import io.selvedge.model.Subject;
 import io.selvedge.node.status.Backlog;
+import io.selvedge.node.status.SteadyClock;
+import io.selvedge.report.JournalShare;
 import io.selvedge.wire.MalformedRecord;
 import io.selvedge.wire.ReportMessage;
 import io.selvedge.wire.ReportMessageCodec;
@@ -37,7 +37,8 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
     private final Room toGateway = new Room();
     private final RecordVerifier verifier = new RecordVerifier();
     private final ReportRates rates = new ReportRates();
-    private final SenderRates<Subject> shares = SenderRates.counting(JournalShare.MESSAGES_PER_SECOND, JournalShare.MESSAGES_AT_ONCE);
+    private final SenderRates<Subject> shares =
+            SenderRates.counting(JournalShare.MESSAGES_PER_SECOND, JournalShare.MESSAGES_AT_ONCE);
     private final Supplier<@Nullable View> view;
     private final Receiver receiver;
 
@@ -109,7 +110,7 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
                 && grant != null
                 && grant.payload().recordKey().equals(sender.key())
                 && (grant.payload().isHub() || shares.take(node, 0, SteadyClock.CLOCK.instant()))
-&& rates.take(believed, node, sender.bytes());
+                && rates.take(believed, node, sender.bytes());
     }
 
     /** For a bounded number of messages. Thread-safe. */

@@ -3,7 +3,6 @@
 package io.selvedge.node.status;
 
 import io.selvedge.fabric.gossip.GossipSettings;
-import io.selvedge.fabric.gossip.SignedDatagram;
 import io.selvedge.fabric.node.SenderRates;
 import io.selvedge.model.IpAddress;
 import io.selvedge.report.OutboxSettings;
@@ -39,8 +38,6 @@ public final class Talkers {
                     SenderRates.counting(perSecond, AT_ONCE),
                     SenderRates.counting(PEAK, GossipSettings.TO_HUB_BURST + LATE_SECONDS * PEAK));
         }
-
-        
     }
 
     public void gossiped(IpAddress from, Instant now) {

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.report;
 
-import io.selvedge.report.JournalShare;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.nft.SenderLimit;
@@ -13,6 +12,7 @@ import io.selvedge.fabric.record.Signer;
 import io.selvedge.model.Bytes;
 import io.selvedge.node.status.Backlog;
 import io.selvedge.node.testing.SmallFabric;
+import io.selvedge.report.JournalShare;
 import io.selvedge.wire.ReportMessage;
 import io.selvedge.wire.ReportMessage.Hello;
 import io.selvedge.wire.ReportMessageCodec;
@@ -74,7 +74,8 @@ class ReportRouterTest {
     /** Nothing here is ever done with. */
     @Test
     void countsWhatWaitsAndWhatFindsNoRoom() {
-        for (int i = 0; i < 300; i++) { router.accept(fabric.address(0), hello(fabric.signer(0)));
+        for (int i = 0; i < 300; i++) {
+            router.accept(fabric.address(0), hello(fabric.signer(0)));
         }
         assertThat(router.reports()).isEqualTo(new Backlog(256, 44));
         assertThat(router.answers()).isEqualTo(new Backlog(0, 0));

@@ -36,7 +36,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Edges that report to a connector, over a network in memory (P7). */
 class ReportsActorTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    /** An edge's share of the journal is 300 reports in 25 s. */
+    private static final Duration PATIENCE = Duration.ofSeconds(90);
 
     private final SmallFabric fabric = new SmallFabric("127.0.87.0/24", 1);
     private final MemorySink sink = new MemorySink(10_000);
