@@ -16,15 +16,23 @@ final class IdleHeap {
     /** Above what edges may take: a cloud node's heap is for work, and its pauses are longer. */
     private static final long SMALL = 192 << 20;
 
+    /** Of a heap that is not small. */
+    private static final long LARGE_GROWTH_MIN = 32 << 20;
+
     private final Runtime runtime = Runtime.getRuntime();
-    private long left;
+    private final boolean small = runtime.maxMemory() < SMALL;
+    private long left = small ? 0 : runtime.totalMemory();
     private int looks;
 
-    /** Collects when the heap grew by an eighth since the last time; that takes some 50 ms. */
+    /**
+     * Collects when the heap grew by an eighth since the last time, a cloud node's by half; that
+     * takes an edge some 50 ms.
+     */
     void look() {
-        if (looks++ % EVERY == 0
-                && runtime.maxMemory() < SMALL
-                && runtime.totalMemory() > left + Math.max(GROWTH_MIN, left / 8)) {
+        long grown = runtime.totalMemory() - left;
+        if (small
+                ? (looks++ % EVERY == 0 && grown > Math.max(GROWTH_MIN, left / 8))
+                : grown > Math.max(LARGE_GROWTH_MIN, left / 2)) {
             System.gc();
             left = runtime.totalMemory();
         }
