@@ -57,6 +57,9 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     /** Peers of which a verdict costs less than a timer does. */
     private static final int FEW = 8;
 
+    /** Of more, good news waits for the tick: a verdict is made of all. */
+    private static final int MANY = 256;
+
     public sealed interface Command {}
 
     /** The machine holds this plan now. */
@@ -256,7 +259,10 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         if (!carried && plan != null && plan.peers().size() <= FEW) {
             return onTick();
         }
-        if (!carried && !timers.isTimerActive(SOON)) {
+        if (!carried
+                && plan != null
+                && plan.peers().size() <= MANY
+                && !timers.isTimerActive(SOON)) {
             timers.startSingleTimer(SOON, new Tick(), SOON);
         }
         return this;

@@ -125,6 +125,9 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
     }
 
     private Behavior<Command> onLook() {
+        if (!pace.isDue(millis())) {
+            return this; // It stays due, so nothing asks again before the next tick.
+        }
         if (keeper.paths().size() > FEW && !keeper.isComparing() && busy.getAsBoolean()) {
             keeper.hasten();
             return this;
