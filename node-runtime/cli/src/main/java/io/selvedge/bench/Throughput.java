@@ -28,7 +28,7 @@ record Throughput(Path manifests, Progress progress) implements Benchmark {
     private static final List<String> ENDS = List.of("edge4", "cloud1");
     private static final Duration SETTLING = Duration.ofSeconds(45);
     private static final Duration PATIENCE = Duration.ofMinutes(2);
-    private static final int TURNS = 7;
+    private static final int TURNS = 21;
 
     /**
      * @param cost seconds of processor time that the edge's IKE daemon took for a gigabyte
