@@ -11,6 +11,8 @@ cluster:
   # Another UDP port of those addresses, which leads to its 4500; and a TCP port, as 443, for edges whose UDP does not pass.
   connectorPublicPort: 500
   connectorTCPPort: 0
+  # For more than some hundred edges: eight more IKE daemons on each connector, at UDP 4511 to 4518.
+  connectorWorkers: false
   # Connectors that carry beside it, as [{ node: cloud2, publicAddresses: [203.0.113.10] }]: see docs/paths.md.
   moreConnectors: []
   # Where pods are, and Services.

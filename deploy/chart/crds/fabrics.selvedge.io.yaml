@@ -129,6 +129,9 @@ spec:
                 minimum: 1
                 maximum: 65535
                 description: Where connectors take tunnels in TCP from nodes whose UDP does not pass, as 443; without it, nowhere.
+              connectorWorkers:
+                type: boolean
+                description: Whether each connector shares its tunnels out among eight more IKE daemons, at UDP 4511 to 4518; for more than some hundred edges.
               cloudCNI:
                 type: string
                 enum: [flannel, calico]

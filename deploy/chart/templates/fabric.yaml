@@ -23,7 +23,7 @@ spec:
   {{ $field }}: {{ . }}
   {{- end }}
   {{- end }}
-  {{- range $field, $value := dict "cloudCNI" $cluster.cniType "podPools" $pools "fabricCIDR" $cluster.fabricCIDR "nodeCIDRs" $cluster.nodeCIDRs }}
+  {{- range $field, $value := dict "cloudCNI" $cluster.cniType "podPools" $pools "fabricCIDR" $cluster.fabricCIDR "nodeCIDRs" $cluster.nodeCIDRs "connectorWorkers" $cluster.connectorWorkers }}
   {{- with $value }}
   {{ $field }}: {{ toJson . }}
   {{- end }}

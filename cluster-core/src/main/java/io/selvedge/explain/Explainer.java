@@ -10,6 +10,7 @@ import io.selvedge.fabric.trust.View.Believed;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Subject;
+import io.selvedge.paths.Association;
 import io.selvedge.paths.Health;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerHealth.Fault;
@@ -295,7 +296,13 @@ public final class Explainer {
             return "as the cloud's CNI goes to " + listed(by);
         }
         var carrier = carrier();
+        var path = now.paths().get(carrier.name());
+        var worker =
+                path == null || path.ikeIds().isEmpty()
+                        ? null
+                        : Association.workerOf(path.ikeIds().getLast());
         return carrier.routes().stream()
+                .map(route -> worker == null ? route : route.by(worker.device()))
                 .filter(route ->
                         there.payload().podCidrs().stream().anyMatch(route.to()::contains)
                                 || route.to().contains(there.payload().fabricAddress()))

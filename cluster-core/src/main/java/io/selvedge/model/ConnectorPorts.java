@@ -7,7 +7,9 @@ package io.selvedge.model;
  *
  * @param udp that leads to their port 4500; 0 for IKE's own, 500 and 4500
  * @param tcp at which they take IKE and ESP in TCP (RFC 9329); 0 for none
+ * @param workers whether each shares its tunnels out among several IKE daemons, at ports of their
+ *     own
  */
-public record ConnectorPorts(int udp, int tcp) {
-    public static final ConnectorPorts USUAL = new ConnectorPorts(0, 0);
+public record ConnectorPorts(int udp, int tcp, boolean workers) {
+    public static final ConnectorPorts USUAL = new ConnectorPorts(0, 0, false);
 }

@@ -4,9 +4,11 @@ package io.selvedge.paths;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.plan.IkeWorker;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -15,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * An IKE association as the daemon reports it.
  *
- * @param id the daemon's own unique number of it; grows with every new one
+ * @param id the daemon's own unique number of it; grows with every new one. Its upper half, as that
+ *     of its children's, is the number of a connector's worker
  * @param connection the name of the connection it came from
  * @param age since it was established; zero before
  * @param children the installed child SAs
@@ -124,6 +127,39 @@ public record Association(
                 transit);
     }
 
+    /** The same as a connector knows it, among those of its other daemons. */
+    public Association in(IkeWorker worker) {
+        long above = (long) worker.number() << Integer.SIZE;
+        return new Association(
+                above + id,
+                connection,
+                remoteId,
+                state,
+                initiator,
+                localAddress,
+                remoteAddress,
+                remotePort,
+                age,
+                children.stream().map(child -> child.numbered(above + child.id())).toList());
+    }
+
+    /** Whose an association or a child is, by its id; null for the main daemon's. */
+    public static @Nullable IkeWorker workerOf(long id) {
+        int number = (int) (id >>> Integer.SIZE);
+        return number == 0 ? null : new IkeWorker(number);
+    }
+
+    /** Of two daemons' the ages tell, for each counts by itself. */
+    boolean isNewerThan(Association other) {
+        return (Objects.equals(workerOf(id), workerOf(other.id)) || age.equals(other.age))
+                ? id > other.id
+                : age.compareTo(other.age) < 0;
+    }
+
+    Association newer(Association other) {
+        return other.isNewerThan(this) ? other : this;
+    }
+
     /** The stages of an IKE SA's life that matter here. */
     public enum State {
         CONNECTING,
@@ -151,6 +187,10 @@ public record Association(
         public Child {
             local = Collections.unmodifiableSortedSet(new TreeSet<>(local));
             remote = Collections.unmodifiableSortedSet(new TreeSet<>(remote));
+        }
+
+        private Child numbered(long other) {
+            return new Child(other, local, remote, spiIn, spiOut, packetsIn, packetsOut);
         }
 
         private boolean isWide(IpAddress own) {

@@ -95,7 +95,7 @@ final class Handover {
         return Tunnels.with(peer, observed)
                 .all()
                 .anyMatch(each ->
-                        each.id() > former.id()
+                        each.isNewerThan(former)
                                 && !each.initiator()
                                 && Associations.packetsIn(each) > 0);
     }

@@ -56,6 +56,7 @@ public final class PathLogic {
     private final Mappings mappings = new Mappings();
     private final Holes holes = new Holes();
     private final UdpWatch udp = new UdpWatch();
+    private final WorkerWatch workers = new WorkerWatch();
     private final TunnelKeeping tunnels = new TunnelKeeping(silent);
     private final Map<String, Long> silentAt = new HashMap<>();
 
@@ -92,9 +93,12 @@ public final class PathLogic {
                         now));
         notePaths(plan, observed, carrying, byEdge, now);
         var asked = asking.step(plan, observed, carrying, now);
+        var pastWorkers = workers.step(relays.connectors(), observed, unanswering, now);
         var blocked = udp.step(relays.connectors(), observed, unanswering, now);
+        blocked.removeAll(workers.answering());
         var knocks = silent.knocks();
         knocks.addAll(udp.knocks());
+        knocks.addAll(workers.knocks());
         var errands =
                 new Errands(
                         punches,
@@ -120,6 +124,7 @@ public final class PathLogic {
                 errands,
                 said,
                 blocked,
+                pastWorkers,
                 relays.isSettled() && mappings.isSettled() && holes.isSettled());
     }
 
@@ -132,7 +137,9 @@ public final class PathLogic {
         var routes = new TreeMap<String, Planned<IpResource>>();
         var connector = relays.connector();
         for (var peer : plan.peers().values()) {
-            boolean stands = Tunnels.with(peer, observed).stand();
+            var tunnels = Tunnels.with(peer, observed);
+            boolean stands = tunnels.stand();
+            var into = tunnels.into(routesTo(peer), peer.address(), plan.ownAddress());
             if (peer.daemon() == Daemon.DIRECT) {
                 var carried = carried(plan, peer, observed, now, left);
                 if (!carried.isEmpty()
@@ -141,12 +148,13 @@ public final class PathLogic {
                 }
                 lay(carried, "direct path answers", peer, routes);
             } else if (stands && (connector == null || connector.peer().equals(peer.peer()))) {
-                lay(routesTo(peer), "its tunnel stands", peer, routes);
+                lay(into, "its tunnel stands", peer, routes);
             } else if (peer.detours().elsewhere()) {
                 lay(routesTo(peer), "it holds another connector", peer, routes);
             }
             if (stands && !isUnsettled(peer, observed)) {
-                probeRoutes(plan, peer).forEach(route -> routes.put(route.key(), route(route)));
+                probeRoutes(plan, peer, into)
+                        .forEach(route -> routes.put(route.key(), route(route)));
             }
         }
         return routes;
@@ -205,11 +213,15 @@ public final class PathLogic {
     }
 
     /** Probes take the tunnel's device before anything else does. */
-    private static List<ProbeRoute> probeRoutes(Plan plan, PeerPlan peer) {
+    private static List<ProbeRoute> probeRoutes(Plan plan, PeerPlan peer, List<PathRoute> into) {
         var own = plan.ownAddress();
-        return own == null || peer.routes().isEmpty()
+        return own == null
                 ? List.of()
-                : List.of(new ProbeRoute(peer.address(), peer.routes().getFirst().device(), own));
+                : into.stream()
+                        .filter(route -> route.to().contains(peer.address()))
+                        .limit(1)
+                        .map(route -> new ProbeRoute(peer.address(), route.device(), own))
+                        .toList();
     }
 
     private static Planned<IpResource> route(ProbeRoute route) {
@@ -242,6 +254,7 @@ public final class PathLogic {
     public void answered(Knock knock, long now) {
         silent.answered(knock);
         udp.answered(knock, now);
+        workers.answered(knock, now);
     }
 
     /** Notes that one of {@link Steps#watched} answered; true when the next step is due now. */

@@ -55,7 +55,7 @@ public record Reachability(SortedSet<Subject> peers, SortedMap<Subject, Sighting
                 .filter(each -> each.state() == Association.State.ESTABLISHED)
                 .filter(each ->
                         each.remoteAddress().isOfUseToOthers()) // By TCP they come from loopback.
-                .reduce((_, newest) -> newest)
+                .reduce(Association::newer)
                 .map(each -> new Sighting(each.remoteAddress(), each.remotePort()))
                 .orElse(null);
     }

@@ -71,7 +71,7 @@ final class SilentTunnels {
                     if (Associations.carries(own) || Associations.isConnecting(own)) {
                         var tunnel = new Tunnel(peer.daemon(), own.id());
                         seen.add(tunnel);
-                        look(peer, tunnel, own, now);
+                        look(peer, tunnel, own, packetsIn(peer, own, observed), now);
                     }
                 }
             }
@@ -80,8 +80,14 @@ final class SilentTunnels {
         answers.keySet().retainAll(knocks);
     }
 
-    private void look(PeerPlan peer, Tunnel tunnel, Association own, long now) {
-        long in = Associations.packetsIn(own);
+    /** A connector with workers answers by the tunnel of another daemon until it has looked. */
+    private static long packetsIn(PeerPlan peer, Association own, Observed observed) {
+        return (peer.detours().assigned() == null || Associations.isConnecting(own))
+                ? Associations.packetsIn(own)
+                : Tunnels.with(peer, observed).packets(Association.Child::packetsIn);
+    }
+
+    private void look(PeerPlan peer, Tunnel tunnel, Association own, long in, long now) {
         long out = own.packetsOut();
         var watch = watches.get(tunnel);
         if (watch == null || watch.in() != in || out < watch.out()) {

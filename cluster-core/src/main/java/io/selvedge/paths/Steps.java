@@ -28,6 +28,7 @@ import java.util.TreeSet;
  * @param watched the fabric addresses of connectors that are compared with each other
  * @param said what the node has to say of itself, where it knows
  * @param blocked the connectors to reach by TCP
+ * @param pastWorkers those to reach at their main IKE daemon
  * @param settled whether nothing waits for time to pass
  */
 public record Steps(
@@ -43,6 +44,7 @@ public record Steps(
         Errands errands,
         List<Payload> said,
         Set<Subject> blocked,
+        Set<Subject> pastWorkers,
         boolean settled) {
     public Steps {
         knocks = Collections.unmodifiableSortedSet(new TreeSet<>(knocks));
@@ -53,5 +55,6 @@ public record Steps(
         watched = Collections.unmodifiableSortedSet(new TreeSet<>(watched));
         said = List.copyOf(said);
         blocked = Set.copyOf(blocked);
+        pastWorkers = Set.copyOf(pastWorkers);
     }
 }

@@ -9,8 +9,6 @@ import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.PeerPlan.Daemon;
 import io.selvedge.plan.Plan;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -167,7 +165,7 @@ final class TunnelKeeping {
                 Objects.requireNonNullElse(
                         duplicatesSince.putIfAbsent(connection.name(), now), now);
         long patience = connection.initiator() ? DUPLICATE_MILLIS : 2 * DUPLICATE_MILLIS;
-        var newest = Collections.max(carrying, Comparator.comparingLong(Association::id));
+        var newest = carrying.stream().reduce(Association::newer).orElseThrow();
         if (now - since >= patience && Associations.packetsIn(newest) > 0) {
             carrying.stream()
                     .filter(each -> each.id() != newest.id())

@@ -59,6 +59,27 @@ record Tunnels(List<Association> own, List<Association> former) {
                 .orElse(NONE);
     }
 
+    /**
+     * Routes as they lead into the daemon that is to carry, which on a connector may be a worker:
+     * that of the newest association that takes what is relayed. While none does, what is for the
+     * peer's pods goes to the main daemon, which alone can pass it on to another connector.
+     */
+    List<PathRoute> into(List<PathRoute> routes, IpAddress peer, @Nullable IpAddress self) {
+        var wide = all().filter(each -> !each.wide(self).isEmpty()).reduce(Association::newer);
+        var worker =
+                wide.or(() -> all().reduce(Association::newer))
+                        .map(carrier -> Association.workerOf(carrier.id()))
+                        .orElse(null);
+        return worker == null
+                ? routes
+                : routes.stream()
+                        .map(route ->
+                                (wide.isPresent() || route.to().contains(peer))
+                                        ? route.by(worker.device())
+                                        : route)
+                        .toList();
+    }
+
     /** Those of the connection that is planned, else those that stand in for it. */
     List<Association> newest() {
         return own.isEmpty() ? former : own;

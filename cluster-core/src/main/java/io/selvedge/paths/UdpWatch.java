@@ -10,10 +10,10 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the connectors that answer by TCP and not by UDP (N17), and when UDP is back. While one is
@@ -21,36 +21,26 @@ import org.jspecify.annotations.Nullable;
  * thread; times are milliseconds of a clock that never jumps.
  */
 final class UdpWatch {
-    /** Answers by one way that decide for it: those of three seconds. */
-    static final int ANSWERS = 6;
-
-    /** They lie so far apart at least: what waited in a stream during a cut is answered at once. */
+    /**
+     * Answers lie so far apart at least: what waited in a stream during a cut is answered at once.
+     */
     private static final long SPAN_MILLIS = 1_900;
 
     /** A tunnel that can stand does by then. */
     static final long DOUBT_MILLIS = 2_000;
 
-    /** Answers that lie further apart are counted anew. */
-    private static final long GAP_MILLIS = 2_500;
-
     private static final long TURN_MILLIS = 8_000;
 
     private final Map<Subject, Long> turns = new HashMap<>();
     private final Map<Subject, Long> doubted = new HashMap<>();
-    private final Map<Knock, Answers> answers = new HashMap<>();
+    private final Map<Subject, Integer> ports = new HashMap<>();
+    private final KnockLog answers = new KnockLog();
     private final SortedSet<Knock> knocks = new TreeSet<>();
     private final Map<Knock, Knock> doors = new HashMap<>();
 
-    private record Answers(int count, long since, long at) {}
-
     void answered(Knock knock, long now) {
         if (knocks.contains(knock)) {
-            var known = lately(knock, now);
-            answers.put(
-                    knock,
-                    known == null
-                            ? new Answers(1, now, now)
-                            : new Answers(known.count() + 1, known.since(), now));
+            answers.answered(knock, now);
         }
     }
 
@@ -77,46 +67,40 @@ final class UdpWatch {
             doors.put(door, new Knock(address, peer.detours().tcpPort()));
             if (peer.detours().overUdp() != null) {
                 knocks.addAll(udp);
-                if (udp.stream().anyMatch(each -> !decides(each, now))) {
+                if (udp.stream().anyMatch(each -> !answers.decides(each, SPAN_MILLIS, now))) {
                     blocked.add(peer.peer());
                 }
             } else if (silent.contains(peer.address())
                     || Tunnels.with(peer, observed).own().isEmpty()) {
                 doubtful.add(peer.peer());
+                if (!Objects.equals(
+                        ports.put(peer.peer(), connection.remotePort()), connection.remotePort())) {
+                    doubted.remove(peer.peer()); // Nobody has knocked there yet.
+                }
                 if (now - doubted.computeIfAbsent(peer.peer(), _ -> now) >= DOUBT_MILLIS) {
                     knocks.addAll(udp);
                     knocks.add(door);
-                }
-                if (decides(door, now)
-                        && udp.stream().anyMatch(each -> lately(each, now) == null)) {
-                    blocked.add(peer.peer());
+                    if (answers.decides(door, SPAN_MILLIS, now)
+                            && udp.stream().anyMatch(each -> !answers.isAnswered(each, now))) {
+                        blocked.add(peer.peer());
+                    }
                 }
             }
         }
         doubted.keySet().retainAll(doubtful);
-        answers.keySet().retainAll(knocks);
+        ports.keySet().retainAll(doubtful);
+        answers.retain(knocks);
         return blocked;
     }
 
     /** Of several, each in turn while it is in doubt; then the one that was last. */
     private IpAddress address(PeerPlan peer, List<IpAddress> all, long now) {
         var since = doubted.get(peer.peer());
-        if (since != null && lately(new Knock(OverTcp.door(peer), OverTcp.PORT), now) == null) {
+        if (since != null
+                && !answers.isAnswered(new Knock(OverTcp.door(peer), OverTcp.PORT), now)) {
             turns.put(peer.peer(), (now - since) / TURN_MILLIS);
         }
         return all.get(Math.floorMod(turns.getOrDefault(peer.peer(), 0L), all.size()));
-    }
-
-    private @Nullable Answers lately(Knock knock, long now) {
-        var known = answers.get(knock);
-        return known == null || now - known.at() > GAP_MILLIS ? null : known;
-    }
-
-    private boolean decides(Knock knock, long now) {
-        var known = lately(knock, now);
-        return known != null
-                && known.count() >= ANSWERS
-                && known.at() - known.since() >= SPAN_MILLIS;
     }
 
     SortedSet<Knock> knocks() {

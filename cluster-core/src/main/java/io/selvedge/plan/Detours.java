@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param punch null unless the tunnel leads through two NATs
  * @param tcpPort of the connector among the two, for where UDP does not pass; 0 for none
  * @param overUdp while the tunnel goes by that port, the connection that is planned otherwise
+ * @param assigned null unless the connector among the two has a worker for the tunnel
  * @param relays whether the peer is an edge that relays for this node
  * @param byEdge what makes packets to the peer go by such an edge
  */
@@ -23,13 +24,17 @@ public record Detours(
         @Nullable Punch punch,
         int tcpPort,
         @Nullable Connection overUdp,
+        @Nullable Assigned assigned,
         boolean relays,
         List<PathRoute> byEdge) {
-    public static final Detours NONE = new Detours(false, null, 0, null, false, List.of());
+    public static final Detours NONE = new Detours(false, null, 0, null, null, false, List.of());
 
     public Detours {
         byEdge = List.copyOf(byEdge);
     }
+
+    /** A tunnel's worker, and the UDP port at which it is begun while that is out of reach. */
+    public record Assigned(IkeWorker worker, int mainPort) {}
 
     /** Where each of the two is outside of its NAT. */
     public record Punch(Mapping here, Mapping there) {}

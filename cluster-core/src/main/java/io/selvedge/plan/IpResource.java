@@ -120,6 +120,10 @@ public sealed interface IpResource extends Resource {
             return new PathRoute(to, device, source, other);
         }
 
+        public PathRoute by(String other) {
+            return new PathRoute(to, other, source, mtu);
+        }
+
         @Override
         public String key() {
             var way = "path " + to + " dev " + device + " src " + source;

@@ -151,13 +151,13 @@ public sealed interface IpsecResource extends Resource {
         }
 
         /** The same, begun at another place. */
-        Connection at(IpAddress address, int port) {
+        Connection at(List<IpAddress> addresses, int port) {
             return new Connection(
                             localId,
                             localKey,
                             remoteId,
                             remoteKey,
-                            List.of(address),
+                            addresses,
                             port,
                             initiator,
                             localSelectors,

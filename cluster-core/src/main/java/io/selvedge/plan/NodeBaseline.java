@@ -14,6 +14,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,12 +39,11 @@ record NodeBaseline(
                         ? cloud.cni() != Cni.SELVEDGE && machine.inCloud()
                         : cloud.attaches(own.payload());
         var defaults = beside && cloud.cni() == Cni.CALICO ? machine.besideCalico() : machine;
-        boolean oneWay =
-                own != null && own.payload().isConnector() && settings.payload().hasStandby();
+        boolean connector = own != null && own.payload().isConnector();
         closed(
                 settings,
                 defaults,
-                oneWay,
+                connector,
                 beside ? new TreeSet<>() : prefixes(settings.payload()),
                 ip,
                 filter);
@@ -64,7 +64,7 @@ record NodeBaseline(
             if (own.payload().isConnector()) {
                 relaying(settings, own, defaults, ip);
             }
-            if (oneWay) {
+            if (connector && settings.payload().hasStandby()) {
                 amongOthers(settings, beside, ip);
             }
             paths(settings, own, defaults, ip);
@@ -93,7 +93,7 @@ record NodeBaseline(
     private static void closed(
             Believed<FabricSettings> settings,
             NodeDefaults defaults,
-            boolean oneWay,
+            boolean connector,
             SortedSet<Cidr> within,
             List<Planned<IpResource>> ip,
             List<Planned<FilterResource>> filter) {
@@ -102,7 +102,11 @@ record NodeBaseline(
         NodeDefaults.SYSCTLS.forEach(
                 sysctl -> ip.add(new Planned<>(sysctl, new Reason("a node forwards", List.of()))));
         var forwards = new Reason("pods' packets pass these", List.of());
-        defaults.forwarders()
+        var tunnels = defaults.tunnelDevices();
+        if (connector && says.ports().workers()) {
+            tunnels.addAll(IkeWorker.DEVICES);
+        }
+        Stream.concat(defaults.forwarders().stream(), tunnels.stream())
                 .forEach(device ->
                         ip.add(new Planned<>(new IpResource.Forwarder(device), forwards)));
         if (says.hasV6()) {
@@ -112,13 +116,13 @@ record NodeBaseline(
         filter.add(
                 new Planned<>(
                         new FilterResource.Skeleton(
-                                defaults.tunnelDevices(),
+                                tunnels,
                                 defaults.localDevices(),
                                 defaults.controlPort(),
                                 defaults.gatewayPort(),
                                 defaults.clusterPort(),
                                 defaults.apiPort(),
-                                oneWay,
+                                connector && says.hasStandby(),
                                 within),
                         closed));
 

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * What a plan needs to know of the machine it is for: names of devices and ports, equal for every
@@ -47,7 +48,11 @@ public record NodeDefaults(
 
     public static final String DIRECT_DEVICE = "ipsec1";
 
-    /** Of both, in bytes: that which userspace ESP gives its device, so that all ends agree. */
+    /** All that a node's IKE daemons may have: on a connector the second is a worker's. */
+    public static final List<String> TUNNEL_DEVICES =
+            Stream.concat(Stream.of(RELAY_DEVICE), IkeWorker.DEVICES.stream()).toList();
+
+    /** Of each, in bytes: that which userspace ESP gives its device, so that all ends agree. */
     public static final int TUNNEL_MTU = 1400;
 
     /**

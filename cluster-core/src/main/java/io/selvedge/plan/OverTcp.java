@@ -4,9 +4,9 @@ package io.selvedge.plan;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeMap;
 
 /**
  * A plan where UDP does not reach connectors (N17): the IKE daemon speaks to a door on loopback,
@@ -27,51 +27,29 @@ public final class OverTcp {
 
     /** The plan whose tunnels to these go by TCP, where they offer it; the same one for none. */
     public static Plan of(Plan plan, Set<Subject> blocked) {
-        if (blocked.isEmpty()) {
-            return plan;
-        }
-        var peers = new TreeMap<>(plan.peers());
-        var relay = new TreeMap<>(plan.relay());
+        var moved = new ArrayList<PeerPlan>();
         for (var connector : blocked) {
-            var peer = peers.get(connector);
+            var peer = plan.peers().get(connector);
             var overUdp = peer == null ? null : peer.connection();
             if (peer != null
                     && overUdp != null
                     && overUdp.initiator()
                     && peer.detours().tcpPort() != 0) {
-                var connection = overUdp.at(door(peer), PORT);
                 int port = peer.detours().tcpPort();
-                var why =
-                        new Reason(
-                                "%s; by TCP %d, for UDP does not pass"
-                                        .formatted(peer.reason().rule(), port),
-                                peer.reason().records());
-                relay.remove(overUdp.key());
-                relay.put(connection.key(), new Planned<>(connection, why));
-                peers.put(
-                        connector,
-                        new PeerPlan(
-                                connector,
-                                peer.name(),
-                                peer.kind(),
-                                peer.address(),
-                                peer.pods(),
-                                peer.via(),
-                                connection,
-                                peer.routes(),
-                                why,
-                                new Detours(false, null, port, overUdp, false, List.of())));
+                moved.add(
+                        peer.by(
+                                overUdp.at(List.of(door(peer)), PORT),
+                                "by TCP %d, for UDP does not pass".formatted(port),
+                                new Detours(
+                                        false,
+                                        null,
+                                        port,
+                                        overUdp,
+                                        peer.detours().assigned(),
+                                        false,
+                                        List.of())));
             }
         }
-        return new Plan(
-                plan.self(),
-                plan.ownAddress(),
-                plan.ip(),
-                plan.filter(),
-                plan.cni(),
-                relay,
-                plan.direct(),
-                peers,
-                plan.cloud());
+        return plan.withConnectors(moved);
     }
 }

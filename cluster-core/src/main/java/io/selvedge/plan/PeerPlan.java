@@ -40,8 +40,44 @@ public record PeerPlan(
         return detours.overUdp() == null ? connection : detours.overUdp();
     }
 
+    /**
+     * The same as it would go to a connector's main IKE daemon, which answers wherever any does.
+     */
+    public @Nullable Connection toMain() {
+        var udp = overUdp();
+        return (udp == null || detours.assigned() == null)
+                ? udp
+                : udp.at(udp.remoteAddresses(), detours.assigned().mainPort());
+    }
+
     PeerPlan with(Connection other) {
         return new PeerPlan(peer, name, kind, address, pods, via, other, routes, reason, detours);
+    }
+
+    PeerPlan by(Connection other, String why, Detours others) {
+        return new PeerPlan(
+                peer,
+                name,
+                kind,
+                address,
+                pods,
+                via,
+                other,
+                routes,
+                new Reason(reason.rule() + "; " + why, reason.records()),
+                others);
+    }
+
+    /**
+     * Whether this end begins the tunnel at a connector's main IKE daemon, although a worker is
+     * meant for it.
+     */
+    public boolean isPastWorker() {
+        var udp = overUdp();
+        return detours.assigned() != null
+                && udp != null
+                && udp.initiator()
+                && udp.remotePort() != detours.assigned().worker().port();
     }
 
     /** What binds the two nodes. */

@@ -6,6 +6,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -58,6 +59,22 @@ public record Plan(
             CloudPlan otherCloud) {
         return new Plan(
                 self, ownAddress, otherIp, otherFilter, cni, relay, direct, peers, otherCloud);
+    }
+
+    /** With other tunnels to some of its connectors; itself for none. */
+    Plan withConnectors(Collection<PeerPlan> moved) {
+        if (moved.isEmpty()) {
+            return this;
+        }
+        var otherPeers = new TreeMap<>(peers);
+        var otherRelay = new TreeMap<>(relay);
+        for (var peer : moved) {
+            var former = Objects.requireNonNull(otherPeers.put(peer.peer(), peer));
+            var connection = Objects.requireNonNull(peer.connection());
+            otherRelay.remove(Objects.requireNonNull(former.connection()).key());
+            otherRelay.put(connection.key(), new Planned<>(connection, peer.reason()));
+        }
+        return new Plan(self, ownAddress, ip, filter, cni, otherRelay, direct, otherPeers, cloud);
     }
 
     /** Resources by key; where two rules plan the same, the first rule gives the reason. */

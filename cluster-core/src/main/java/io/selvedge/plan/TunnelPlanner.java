@@ -56,12 +56,18 @@ record TunnelPlanner(Believed<FabricSettings> settings, NodeDefaults defaults) {
                 fabric.ports().udp() == 0 || !initiator
                         ? Connection.IKE_PORT
                         : fabric.ports().udp();
+        var assigned =
+                fabric.ports().workers() && !mesh
+                        ? new Detours.Assigned(
+                                IkeWorker.of((initiator ? here : there).says().fabricAddress()),
+                                port)
+                        : null;
         var at =
                 new Place(
                         initiator
                                 ? fabric.connectors().getOrDefault(there.node(), List.of())
                                 : List.of(),
-                        port,
+                        assigned != null && initiator ? assigned.worker().port() : port,
                         initiator);
         var connection =
                 fabric.hasStandby()
@@ -82,7 +88,8 @@ record TunnelPlanner(Believed<FabricSettings> settings, NodeDefaults defaults) {
                 connection,
                 routes(here, isConnector(here) ? remote : all, defaults.relayDevice()),
                 new Reason(bond.rule(), records),
-                new Detours(elsewhere, null, fabric.ports().tcp(), null, false, List.of()));
+                new Detours(
+                        elsewhere, null, fabric.ports().tcp(), null, assigned, false, List.of()));
     }
 
     private boolean isConnector(TunnelEnd end) {
@@ -117,7 +124,7 @@ record TunnelPlanner(Believed<FabricSettings> settings, NodeDefaults defaults) {
                     null,
                     List.of(),
                     reason,
-                    new Detours(false, null, 0, null, false, byEdge));
+                    new Detours(false, null, 0, null, null, false, byEdge));
         }
         boolean initiator = path.initiator().equals(here.node());
         var at =
@@ -141,7 +148,13 @@ record TunnelPlanner(Believed<FabricSettings> settings, NodeDefaults defaults) {
                 routes,
                 new Reason(bond.rule() + "; " + path.reason().rule(), List.copyOf(records)),
                 new Detours(
-                        false, punch, 0, null, transit != null && there.says().isRelay(), byEdge));
+                        false,
+                        punch,
+                        0,
+                        null,
+                        null,
+                        transit != null && there.says().isRelay(),
+                        byEdge));
     }
 
     /** What one of two edges relays for the other; null where neither does, or both. */

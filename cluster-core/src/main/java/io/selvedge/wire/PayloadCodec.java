@@ -100,6 +100,7 @@ final class PayloadCodec {
                         .setMtu(settings.mtu())
                         .setConnectorUdpPort(settings.ports().udp())
                         .setConnectorTcpPort(settings.ports().tcp())
+                        .setConnectorWorkers(settings.ports().workers())
                         .setLanKey(WireFields.string(settings.lanKey()));
         var cloud = settings.cloud();
         proto.setCloudCni(cloud.cni() == Cni.SELVEDGE ? "" : cloud.cni().toString())
@@ -143,7 +144,8 @@ final class PayloadCodec {
                                 "settings.connector_tcp_port",
                                 proto.getConnectorTcpPort(),
                                 0,
-                                0xffff)));
+                                0xffff),
+                        proto.getConnectorWorkers()));
     }
 
     private static CloudNetwork cloud(FabricSettingsProto proto) throws MalformedRecord {

@@ -206,7 +206,7 @@ class TraversalTest {
         var door = new Knock(OverTcp.door(peer(plan, 0)), OverTcp.PORT);
         var _ = knocked(plan, 0, _ -> false);
 
-        IntStream.range(0, 2 * UdpWatch.ANSWERS).forEach(_ -> logic.answered(door, 9_500));
+        IntStream.range(0, 2 * KnockLog.ANSWERS).forEach(_ -> logic.answered(door, 9_500));
 
         var nothing = new Observed(List.of(), List.of(), new TreeSet<>());
         assertThat(logic.step(plan, nothing, 9_600).blocked()).isEmpty();

@@ -115,6 +115,29 @@ public final class Fabrics {
         return fabric.statements;
     }
 
+    /** The same fabric, whose connectors run workers. */
+    public static List<Statement> withWorkers(List<Statement> statements) {
+        return statements.stream()
+                .map(said ->
+                        said.payload() instanceof Payload.FabricSettings was
+                                ? new Statement(said.header(), withWorkers(was))
+                                : said)
+                .toList();
+    }
+
+    private static Payload withWorkers(Payload.FabricSettings was) {
+        return new Payload.FabricSettings(
+                was.cluster(),
+                was.clusterCidrs(),
+                was.serviceCidrs(),
+                was.fabricCidr(),
+                was.connectors(),
+                was.mtu(),
+                was.lanKey(),
+                was.cloud(),
+                new ConnectorPorts(was.ports().udp(), was.ports().tcp(), true));
+    }
+
     /** The same fabric, where an edge is a second connector, and all take TCP at 443. */
     public static List<Statement> withConnector(int number, List<Statement> statements) {
         return statements.stream()
@@ -134,7 +157,7 @@ public final class Fabrics {
                                                 was.mtu(),
                                                 was.lanKey(),
                                                 was.cloud(),
-                                                new ConnectorPorts(0, 443));
+                                                new ConnectorPorts(0, 443, was.ports().workers()));
                                     }
                                     case Payload.NodeGrant was
                                             when said.header().subject().equals(subject(number)) ->

@@ -16,6 +16,7 @@ import io.selvedge.model.Subject;
 import io.selvedge.paths.Reachability;
 import io.selvedge.plan.HostNetwork;
 import io.selvedge.plan.OverTcp;
+import io.selvedge.plan.PastWorkers;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.WayOut;
 import io.selvedge.plan.service.LinkStates;
@@ -67,6 +68,7 @@ public final class NodeCore {
     private boolean unplanned;
     private Set<IpAddress> silent = Set.of();
     private Set<Subject> blocked = Set.of();
+    private Set<Subject> pastWorkers = Set.of();
     private WayOut way = WayOut.PLAIN;
     private HostNetwork underlay = HostNetwork.UNKNOWN;
     private SortedMap<Cidr, Cidr> overlapping = new TreeMap<>();
@@ -122,6 +124,10 @@ public final class NodeCore {
             }
             case NodeInput.UdpBlocked(var connectors) -> {
                 blocked = connectors;
+                planAgain();
+            }
+            case NodeInput.WorkersAway(var connectors) -> {
+                pastWorkers = connectors;
                 planAgain();
             }
             case NodeInput.Steered(var other) -> {
@@ -188,7 +194,8 @@ public final class NodeCore {
 
     private void plan(View believed) {
         try {
-            var byRecords = OverTcp.of(way.of(planner.apply(believed), underlay), blocked);
+            var byUdp = PastWorkers.of(planner.apply(believed), pastWorkers);
+            var byRecords = OverTcp.of(way.of(byUdp, underlay), blocked);
             var plan = underlay.routed(underlay.sparedBy(byRecords, believed), silent);
             var overlaps = underlay.overlaps(believed);
             if (!overlaps.equals(overlapping)) {

@@ -79,6 +79,13 @@ public sealed interface NodeInput {
         }
     }
 
+    /** The connectors whose main IKE daemon answers, and not this node's worker. */
+    record WorkersAway(Set<Subject> connectors) implements NodeInput {
+        public WorkersAway {
+            connectors = Set.copyOf(connectors);
+        }
+    }
+
     /** By which uplink tunnels are to go. */
     record Steered(WayOut way) implements NodeInput {}
 

@@ -5,6 +5,7 @@ package io.selvedge.plan.service;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.FilterResource;
+import io.selvedge.plan.IkeWorker;
 import io.selvedge.plan.Plan;
 import java.util.Collections;
 import java.util.List;
@@ -53,6 +54,9 @@ public record ServiceGround(
         var ranges = new TreeSet<Cidr>();
         var tunnels = new TreeSet<String>();
         var ports = new TreeSet<>(ALWAYS_OWN);
+        if (IkeWorker.areIn(plan)) {
+            IkeWorker.ALL.forEach(worker -> ports.add(worker.port()));
+        }
         // Both sort behind the pairs, of which a connector has very many.
         for (var planned : plan.filter().tailMap("s").values()) {
             switch (planned.resource()) {

@@ -4,6 +4,10 @@ package io.selvedge.bench;
 
 import io.selvedge.authority.RegistrationsFolder;
 import io.selvedge.bench.Figure.Unit;
+import io.selvedge.disk.AtomicFile;
+import io.selvedge.driver.ipsec.Charon;
+import io.selvedge.driver.ipsec.CharonSettings;
+import io.selvedge.driver.ipsec.Esp;
 import io.selvedge.driver.ipsec.OwnIkeKey;
 import io.selvedge.fabric.record.Statement;
 import io.selvedge.lab.Await;
@@ -17,6 +21,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.node.store.RecordFile;
+import io.selvedge.plan.IkeWorker;
 import io.selvedge.plan.IpsecResource.Connection;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -33,7 +38,8 @@ import java.util.stream.Stream;
  * A {@link Crowd} of {@link PlayedSite}s comes to a connector. The connector is one without the
  * authority, and the other is off: so all that its JVM does and holds is for the tunnels.
  */
-record ManyTunnels(Path manifests, Crowd crowd, Progress progress) implements Benchmark {
+record ManyTunnels(Path manifests, Crowd crowd, boolean workers, Progress progress)
+        implements Benchmark {
     private static final String NAME = "bench";
     private static final String CONNECTOR = "cloud2";
     private static final IpAddress CONNECTORS = IpAddress.parse("10.99.2.2");
@@ -55,6 +61,10 @@ record ManyTunnels(Path manifests, Crowd crowd, Progress progress) implements Be
     }
 
     private List<Figure> measure(Lab lab) throws IOException {
+        if (workers) {
+            var fabric = lab.intentFolder().resolve("fabric.yaml");
+            AtomicFile.write(fabric, Files.readString(fabric) + "  connectorWorkers: true\n");
+        }
         long empty = lab.process(CONNECTOR).residentMiB();
         var keys =
                 crowd
@@ -77,14 +87,15 @@ record ManyTunnels(Path manifests, Crowd crowd, Progress progress) implements Be
                 site.begin();
             }
             progress.print("all stand for the first time after %.0f s".formatted(connect(sites)));
-            long full = lab.process(CONNECTOR).residentMiB();
+
             for (var site : sites) {
                 site.begin();
             }
             var jvm = process(lab.process(CONNECTOR).pid().orElseThrow());
-            var former = ProcessHandle.of(daemon(data)).orElseThrow();
-            former.destroyForcibly();
-            former.onExit().join(); // Its whole life now counts among the JVM's commands.
+            var former = daemons(data);
+            former.forEach(ProcessHandle::destroyForcibly);
+            former.forEach(each ->
+                    each.onExit().join()); // Their lives now count among the JVM's commands.
             var before = jvm.time();
             double seconds = connect(sites);
             return List.of(
@@ -100,16 +111,18 @@ record ManyTunnels(Path manifests, Crowd crowd, Progress progress) implements Be
                             jvm.time().minus(before).toMillis() / 1e3),
                     new Figure(
                             "daemon",
-                            "  of the IKE daemon",
+                            "  of the IKE daemons",
                             Unit.SECONDS,
-                            process(daemon(data)).time().toMillis() / 1e3),
+                            daemons(data).stream()
+                                            .mapToLong(
+                                                    each -> process(each.pid()).time().toMillis())
+                                            .sum()
+                                    / 1e3),
                     new Figure(
                             "memory",
-                            "kB of the JVM for a tunnel",
+                            "kB of the JVM for a tunnel, at its peak",
                             Unit.PIECES,
-                            1_024.0
-                                    * (Math.max(full, lab.process(CONNECTOR).residentMiB()) - empty)
-                                    / crowd.size()));
+                            (jvm.number("VmHWM") - 1_024.0 * empty) / crowd.size()));
         } finally {
             sites.forEach(PlayedSite::close);
         }
@@ -160,7 +173,9 @@ record ManyTunnels(Path manifests, Crowd crowd, Progress progress) implements Be
                             CONNECTOR,
                             connector.ikeKey(),
                             List.of(CONNECTORS),
-                            Connection.IKE_PORT,
+                            settings.ports().workers()
+                                    ? IkeWorker.of(edge.fabricAddress()).port()
+                                    : Connection.IKE_PORT,
                             true,
                             own,
                             wide);
@@ -202,8 +217,10 @@ record ManyTunnels(Path manifests, Crowd crowd, Progress progress) implements Be
         throw new LabException("not all stand after " + PATIENCE);
     }
 
-    private static long daemon(Path data) throws IOException {
-        return Long.parseLong(Files.readString(data.resolve("charon/charon.pid")).strip());
+    private static List<ProcessHandle> daemons(Path data) {
+        return CharonSettings.all(data, PlayedSite.CHARON).stream()
+                .flatMap(each -> Stream.ofNullable(new Charon(each, Esp.AUTO).process()))
+                .toList();
     }
 
     private static ProcessFiles process(long id) {

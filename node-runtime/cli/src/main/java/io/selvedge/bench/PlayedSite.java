@@ -32,6 +32,8 @@ import java.util.stream.Stream;
 final class PlayedSite implements AutoCloseable {
     static final int EDGES = 50;
 
+    static final Path CHARON = Path.of("/usr/sbin/charon-systemd");
+
     /** Beginnings under way. */
     private static final int AT_ONCE = 5;
 
@@ -78,9 +80,7 @@ final class PlayedSite implements AutoCloseable {
         charon =
                 new Charon(
                         new CharonSettings(
-                                lab.files().resolve(name),
-                                Path.of("/usr/sbin/charon-systemd"),
-                                host.command(List.of())),
+                                lab.files().resolve(name), CHARON, host.command(List.of())),
                         Esp.AUTO);
         daemon = new CharonIpsec(charon, keys);
     }

@@ -22,8 +22,12 @@ final class TunnelsCommand extends BenchmarkCommand {
             description = "Edges, all behind one address (default: ${DEFAULT-VALUE}).")
     private int nodes = 2_000;
 
+    @Option(names = "--one-daemon", description = "Without the Fabric's connectorWorkers.")
+    private boolean oneDaemon;
+
     @Override
     Benchmark benchmark(Checkout current, Progress progress) {
-        return new ManyTunnels(current.file("examples/standby"), new Crowd(nodes), progress);
+        return new ManyTunnels(
+                current.file("examples/standby"), new Crowd(nodes), !oneDaemon, progress);
     }
 }

@@ -198,6 +198,9 @@ public final class ManifestWriter {
         if (fabric.ports().tcp() != 0) {
             spec.put("connectorTCPPort", fabric.ports().tcp());
         }
+        if (fabric.ports().workers()) {
+            spec.put("connectorWorkers", true);
+        }
         var nodes = fabric.nodeCidrs();
         if (!nodes.cloud().isEmpty()) {
             spec.put(

@@ -103,6 +103,7 @@ final class OwnManifests {
                                         "workloads",
                                         "connectorPort",
                                         "connectorTCPPort",
+                                        "connectorWorkers",
                                         "connectors"));
         var clusterCidrs = spec.get("clusterCIDRs", "clusterCIDRs: [10.244.0.0/16]");
         var serviceCidrs = spec.get("serviceCIDRs", "serviceCIDRs: [10.96.0.0/16]");
@@ -133,7 +134,11 @@ final class OwnManifests {
 
     private static ConnectorPorts ports(YamlField spec) throws ManifestFault {
         int udp = port(spec.find("connectorPort"));
-        return new ConnectorPorts(udp == IKE_PORT ? 0 : udp, port(spec.find("connectorTCPPort")));
+        var workers = spec.find("connectorWorkers");
+        return new ConnectorPorts(
+                udp == IKE_PORT ? 0 : udp,
+                port(spec.find("connectorTCPPort")),
+                workers != null && workers.flag());
     }
 
     private static int port(@Nullable YamlField field) throws ManifestFault {

@@ -7,6 +7,7 @@ import io.selvedge.command.DoneAndNext;
 import io.selvedge.command.ExitCode;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.Commands;
+import io.selvedge.driver.ipsec.CharonSettings;
 import io.selvedge.file.BoundedFile;
 import io.selvedge.node.Flights;
 import io.selvedge.node.settings.NodeSettings;
@@ -144,9 +145,8 @@ final class SupportBundleCommand implements Callable<Integer> {
                     Flights.FOLDER + "/" + name,
                     () -> BoundedFile.ending(flights.resolve(name), LOG_MAX));
         }
-        for (var direct : List.of(false, true)) {
-            var daemon = SwanctlCommand.daemon(settings, direct);
-            var name = direct ? "direct" : "charon";
+        for (var daemon : CharonSettings.all(settings.dataDir(), settings.charon()).reversed()) {
+            var name = daemon.directory().getFileName();
             if (Files.exists(daemon.directory())) {
                 sources.put(name + "/log.txt", () -> BoundedFile.ending(daemon.log(), LOG_MAX));
                 sources.put(

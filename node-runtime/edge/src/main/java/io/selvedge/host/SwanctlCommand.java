@@ -6,6 +6,7 @@ import io.selvedge.command.CommandException;
 import io.selvedge.command.ExitCode;
 import io.selvedge.driver.ipsec.CharonSettings;
 import io.selvedge.node.settings.NodeSettings;
+import io.selvedge.plan.IkeWorker;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -35,22 +36,31 @@ final class SwanctlCommand implements Callable<Integer> {
             description = "The daemon of an edge's tunnels to its peers; else that to connectors.")
     private boolean direct;
 
+    @Option(
+            names = "--worker",
+            paramLabel = "N",
+            description = "One of a connector's eight workers; else its main daemon.")
+    private int worker;
+
     @Parameters(arity = "1..*", paramLabel = "-- ARGUMENT", description = "As swanctl takes them.")
     private List<String> arguments = List.of();
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var daemon = daemon(node.settings(), direct);
+        var daemon = daemon(node.settings());
         if (Files.notExists(daemon.socket())) {
             throw new CommandException(
                     ExitCode.UNREACHABLE,
-                    "there is no %s: a connector has no daemon of --direct tunnels, and a node that never ran has none at all"
+                    "there is no %s: a connector has no daemon of --direct tunnels, workers only by the Fabric's connectorWorkers, and a node that never ran has none at all"
                             .formatted(daemon.socket()));
         }
         return new ProcessBuilder(command(daemon, arguments)).inheritIO().start().waitFor();
     }
 
-    static CharonSettings daemon(NodeSettings node, boolean direct) {
+    private CharonSettings daemon(NodeSettings node) {
+        if (worker != 0) {
+            return CharonSettings.worker(node.dataDir(), node.charon(), new IkeWorker(worker));
+        }
         return direct
                 ? CharonSettings.direct(node.dataDir(), node.charon())
                 : CharonSettings.relay(node.dataDir(), node.charon());

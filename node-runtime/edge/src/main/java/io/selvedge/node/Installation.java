@@ -89,8 +89,9 @@ public final class Installation {
     public static void remove(NodeSettings settings, boolean toFabEdge) throws IOException {
         var host = new Commands(List.of());
         var data = settings.dataDir();
-        stop(host, CharonSettings.direct(data, settings.charon()));
-        stop(host, CharonSettings.relay(data, settings.charon()));
+        for (var daemon : CharonSettings.all(data, settings.charon())) {
+            new Charon(daemon, Esp.AUTO).remove();
+        }
         clear(
                 new CniDriver(
                         settings.cniConfDir(),
@@ -138,29 +139,6 @@ public final class Installation {
                 Files.delete(file);
             }
         }
-    }
-
-    /**
-     * One that was killed has left its rule; where its table has routes, that is another's by now.
-     */
-    private static void stop(Commands host, CharonSettings daemon) throws IOException {
-        if (Files.notExists(daemon.configuration())) {
-            return;
-        }
-        new Charon(daemon, Esp.AUTO).stop();
-        var table = Integer.toString(daemon.table());
-        for (var family : List.of("-4", "-6")) {
-            if (host.attempt(Map.of(), "", List.of("ip", family, "route", "show", "table", table))
-                    .stdout()
-                    .isBlank()) {
-                var priority = Integer.toString(daemon.tablePriority());
-                host.attempt(
-                        Map.of(),
-                        "",
-                        List.of("ip", family, "rule", "del", "priority", priority, "table", table));
-            }
-        }
-        Files.delete(daemon.configuration());
     }
 
     /** Ours, whatever a setting called them; that of another network keeps its pods. */

@@ -79,12 +79,13 @@ record NodeParts(
     @Override
     public Behavior<NodeEffect.Reconcile> machine(Consumer<NodeInput> core) {
         var commands = new Commands(List.of());
-        var defaults = settings.defaults(identity.grant().roles());
+        var forwarders = settings.defaults(identity.grant().roles()).forwarders();
+        forwarders.addAll(daemons.workerDevices());
         var ip =
                 new IpDriver(
                         commands,
                         NodeDefaults.sysctls(),
-                        defaults.forwarders(),
+                        forwarders,
                         new ProbeNamespace(commands, settings.probeNamespace()));
         var nft = new NftDriver(commands, settings.dataDir());
         var cni =
@@ -105,6 +106,7 @@ record NodeParts(
         Runnable doubt = () -> core.accept(new NodeInput.MachineDoubted());
         kernel.onChange(doubt);
         kernel.onForeignRule(alertness::raise);
+        parts.addAll(daemons.workerParts(doubt));
         var relay = daemons.relayBackend();
         parts.add(Part.opening("ipsec", relay, Plan::relay));
         relay.onReturn(doubt);

@@ -11,7 +11,6 @@ import io.selvedge.plan.NodeDefaults;
 import io.selvedge.plan.Planned;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
@@ -59,7 +58,8 @@ public final class IpDriver implements Driver<IpResource> {
 
     /**
      * @param sysctls names of the settings that are looked at; others are, once they were planned
-     * @param forwarders names of the devices that have to forward
+     * @param forwarders names of the devices that have to forward, until a difference says
+     *     otherwise
      * @param probe where the probe pod goes
      */
     public IpDriver(
@@ -70,7 +70,7 @@ public final class IpDriver implements Driver<IpResource> {
         this.probe = probe;
         this.commands = commands;
         this.sysctls = new TreeSet<>(sysctls);
-        this.forwarders = Collections.unmodifiableSortedSet(new TreeSet<>(forwarders));
+        this.forwarders = new TreeSet<>(forwarders);
     }
 
     /** The names of all settings of the kernel that may be changed for a device that forwards. */
@@ -127,6 +127,12 @@ public final class IpDriver implements Driver<IpResource> {
 
     @Override
     public void apply(Diff<IpResource> diff) throws IOException {
+        forwarders.removeIf(each -> diff.remove().contains(new IpResource.Forwarder(each).key()));
+        for (var planned : diff.add()) {
+            if (planned.resource() instanceof IpResource.Forwarder(var device)) {
+                forwarders.add(device);
+            }
+        }
         if (diff.isEmpty()) {
             return;
         }
@@ -169,7 +175,17 @@ public final class IpDriver implements Driver<IpResource> {
         if (batch.sysctls().stream().anyMatch(each -> each.startsWith(FORWARDING_V6 + "="))) {
             keepRouterAdvertisements();
         }
-        write(batch.sysctls());
+        // A device that is yet to come takes the defaults.
+        var absent =
+                forwarders.stream()
+                        .filter(device ->
+                                links.stream().noneMatch(link -> device.equals(link.get("ifname"))))
+                        .flatMap(device -> settingsOf(device).stream())
+                        .toList();
+        write(
+                batch.sysctls().stream()
+                        .filter(each -> !absent.contains(each.split("=", 2)[0]))
+                        .toList());
         if (diff.add().stream()
                 .map(Planned::resource)
                 .anyMatch(each ->

@@ -45,8 +45,7 @@ public final class Charon {
     /** How long a daemon may be silent that works, or waits for a processor. */
     private static final Duration BUSY_MAX = Duration.ofSeconds(30);
 
-    /** Of a log that may be long, the last lines lie within so many bytes. */
-    private static final int WORDS_MAX = 64 * 1024;
+    private static final int CONFIGURATION_MAX = 64 * 1024;
 
     private final CharonSettings settings;
     private final Esp wanted;
@@ -57,6 +56,7 @@ public final class Charon {
     private final Consumer<String> healed;
     private @Nullable IOException refusal;
     private long refusedAt;
+    private boolean removed;
     private volatile long silentSince;
 
     /** How many have hung; and how many of {@link #before}, when this one was last examined. */
@@ -100,13 +100,17 @@ public final class Charon {
     /** Where the daemon encrypts that was started last; where it is wanted, before any was. */
     public Esp esp() {
         try {
-            return BoundedFile.text(settings.configuration(), WORDS_MAX)
+            return BoundedFile.text(settings.configuration(), CONFIGURATION_MAX)
                             .contains(CharonSettings.LIBIPSEC)
                     ? Esp.USERSPACE
                     : Esp.KERNEL;
         } catch (IOException neverStarted) {
             return wanted;
         }
+    }
+
+    DaemonLog log() {
+        return new DaemonLog(settings);
     }
 
     public DaemonRouting routing() {
@@ -138,14 +142,17 @@ public final class Charon {
      * @return whether it had to be started, and so holds nothing of ours
      */
     public synchronized boolean ensureRunning() throws IOException {
-        if (before != null) {
-            before.ensureRunning();
-            hungBefore = before.hung.get();
+        if (removed) {
+            throw new IOException("the IKE daemon is planned no more");
         }
+        var inTheWay = examineBefore();
         var running = process();
         if (running == null ? answers() : isWell(running)) {
             served = true;
             return false;
+        }
+        if (inTheWay != null) {
+            throw inTheWay;
         }
         if (refusal != null && System.nanoTime() - refusedAt < START_PAUSE.toNanos()) {
             throw refusal;
@@ -172,6 +179,23 @@ public final class Charon {
             refusedAt = System.nanoTime();
             throw refused;
         }
+    }
+
+    /**
+     * Why the daemon before it does not run, which keeps this one from starting, and from nothing
+     * else.
+     */
+    private @Nullable IOException examineBefore() {
+        if (before != null) {
+            try {
+                before.ensureRunning();
+            } catch (IOException amiss) {
+                return amiss;
+            } finally {
+                hungBefore = before.hung.get();
+            }
+        }
+        return null;
     }
 
     /** Notes how many packets its children have counted, in and out. */
@@ -399,30 +423,43 @@ public final class Charon {
         long deadline = System.nanoTime() + START_MAX.toNanos();
         while (!answers()) {
             if (!process.isAlive()) {
-                throw new IOException("the IKE daemon ended at once: " + lastWords());
+                throw new IOException("the IKE daemon ended at once: " + log().lastWords());
             }
             if (System.nanoTime() > deadline) {
                 throw new IOException(
                         "the IKE daemon did not answer on %s: %s"
-                                .formatted(settings.socket(), lastWords()));
+                                .formatted(settings.socket(), log().lastWords()));
             }
             // The socket appears when charon's plugins are loaded; nothing else tells.
             LockSupport.parkNanos(POLL.toNanos());
         }
     }
 
-    private String lastWords() throws IOException {
-        var words = new ArrayList<String>();
-        for (Path file : List.of(settings.output(), settings.log())) {
-            if (Files.exists(file)) {
-                var lines = BoundedFile.ending(file, WORDS_MAX).lines().toList();
-                words.addAll(lines.subList(Math.max(0, lines.size() - 5), lines.size()));
-            }
+    /** Whether one was started, and not removed since. */
+    public boolean isInstalled() {
+        return Files.exists(settings.configuration());
+    }
+
+    /**
+     * Stops it, and takes what it has left from the machine, but for its log. Nobody starts it
+     * until {@link #allow}.
+     */
+    public synchronized void remove() throws IOException {
+        removed = true;
+        if (isInstalled()) {
+            stop();
+            routing.remove();
+            Files.delete(settings.configuration());
+            served = false;
         }
-        String text = String.join(" | ", words);
-        return text.contains("HASH_SHA1") || text.contains("'openssl'")
-                ? text + " (install the package libstrongswan-standard-plugins)"
-                : text;
+    }
+
+    /** It may start again, and those before it. */
+    synchronized void allow() {
+        removed = false;
+        if (before != null) {
+            before.allow();
+        }
     }
 
     /** Ends the daemon and with it all tunnels: for uninstalling and for laboratories. */

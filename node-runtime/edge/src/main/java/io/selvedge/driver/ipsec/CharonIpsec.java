@@ -77,6 +77,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
 
     @Override
     public SortedSet<String> observe() throws IOException {
+        charon.log().trim();
         charon.requireStates();
         ready();
         var observed = new TreeSet<String>();

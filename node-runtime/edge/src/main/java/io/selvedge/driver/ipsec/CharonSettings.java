@@ -2,9 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ipsec;
 
+import io.selvedge.plan.IkeWorker;
 import io.selvedge.plan.NodeDefaults;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Where the IKE daemon is and where its files go.
@@ -58,6 +60,28 @@ public record CharonSettings(
     /** A connector's: below the node's data directory, in this process's network namespace. */
     public static CharonSettings connector(Path dataDir, Path binary) {
         return new CharonSettings(below(dataDir, "charon"), binary, List.of());
+    }
+
+    /** One of a connector's workers, to which nodes come at one port. */
+    public static CharonSettings worker(Path dataDir, Path binary, IkeWorker worker) {
+        return new CharonSettings(
+                below(dataDir, "ike-" + worker.number()),
+                binary,
+                List.of(),
+                0,
+                worker.port(),
+                worker.table(),
+                BEFORE_MAIN,
+                worker.device());
+    }
+
+    /** Of whatever node; the last to start is the first. */
+    public static List<CharonSettings> all(Path dataDir, Path binary) {
+        return Stream.concat(
+                        IkeWorker.ALL.reversed().stream()
+                                .map(each -> worker(dataDir, binary, each)),
+                        Stream.of(direct(dataDir, binary), relay(dataDir, binary)))
+                .toList();
     }
 
     /** For the tunnels of a node to its connectors; nobody comes to it. */
@@ -179,7 +203,7 @@ public record CharonSettings(
                         natPort,
                         table,
                         tablePriority,
-                        port != 0 && tablePriority == BEFORE_MAIN ? "no" : "yes",
+                        natPort != 0 && tablePriority == BEFORE_MAIN ? "no" : "yes",
                         socket(),
                         log());
     }

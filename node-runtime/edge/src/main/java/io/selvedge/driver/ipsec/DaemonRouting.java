@@ -80,6 +80,26 @@ public final class DaemonRouting {
         }
     }
 
+    /**
+     * One that was killed has left its rule; where its table has routes, that is another's by now.
+     */
+    void remove() throws IOException {
+        var table = Integer.toString(settings.table());
+        for (var family : List.of("-4", "-6")) {
+            if (ip(family, "route", "show", "table", table).stdout().isBlank()) {
+                var _ =
+                        ip(
+                                family,
+                                "rule",
+                                "del",
+                                "priority",
+                                Integer.toString(settings.tablePriority()),
+                                "table",
+                                table);
+            }
+        }
+    }
+
     /** Returns what was missing, in words. */
     private List<String> restore(Set<Cidr> routed) throws IOException {
         var table = Integer.toString(settings.table());

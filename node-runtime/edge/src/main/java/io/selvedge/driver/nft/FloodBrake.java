@@ -5,6 +5,7 @@ package io.selvedge.driver.nft;
 import io.selvedge.driver.Commands;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.Association;
+import io.selvedge.plan.IkeWorker;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -184,8 +185,8 @@ public final class FloodBrake {
             if (!spis.isEmpty()) {
                 text.append(
                         limit(
-                                "udp dport 4500 @th,64,32 { %s }"
-                                        .formatted(String.join(", ", spis)),
+                                "udp dport { 4500, %s } @th,64,32 { %s }"
+                                        .formatted(IkeWorker.PORTS, String.join(", ", spis)),
                                 PACKETS_PER_SECOND));
             }
             text.append(

@@ -3,6 +3,7 @@
 package io.selvedge.driver.nft;
 
 import io.selvedge.plan.HostTranslation;
+import io.selvedge.plan.IkeWorker;
 import io.selvedge.plan.NodeDefaults;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.Planned;
@@ -40,14 +41,18 @@ public record HostRules(String script) implements Resource {
         var hosts = plan.cloud().hosts();
         var planned = new TreeMap<String, Planned<HostRules>>();
         if (!hosts.isEmpty()) {
+            var tunnels =
+                    IkeWorker.areIn(plan)
+                            ? "{ %s }".formatted(String.join(", ", NodeDefaults.TUNNEL_DEVICES))
+                            : NodeDefaults.RELAY_DEVICE;
             var rules =
                     new HostRules(
                             REMOVAL
                                     + "table "
                                     + TABLE
                                     + " {\n"
-                                    + family(hosts, false)
-                                    + family(hosts, true)
+                                    + family(hosts, tunnels, false)
+                                    + family(hosts, tunnels, true)
                                     + "}\n");
             planned.put(
                     rules.key(),
@@ -66,7 +71,7 @@ public record HostRules(String script) implements Resource {
      * After kube-proxy has had its say on where a packet goes, and before it has on where it is
      * from.
      */
-    private static String family(HostTranslation hosts, boolean v6) {
+    private static String family(HostTranslation hosts, String tunnels, boolean v6) {
         var ip = v6 ? "ip6" : "ip";
         var arriving = new StringBuilder();
         hosts.own()
@@ -89,9 +94,7 @@ public record HostRules(String script) implements Resource {
                 // Flannel masquerades all that passes through a node; the first translation is the
                 // only one.
                 for (var through :
-                        List.of(
-                                "oifname " + NodeDefaults.RELAY_DEVICE,
-                                "IP saddr @far_IP IP daddr @pods_IP")) {
+                        List.of("oifname " + tunnels, "IP saddr @far_IP IP daddr @pods_IP")) {
                     leaving.append(
                             "%s meta mark & 0x4000 == 0 snat IP to IP saddr;"
                                     .formatted(through)

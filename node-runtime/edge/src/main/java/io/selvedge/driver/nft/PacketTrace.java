@@ -4,6 +4,7 @@ package io.selvedge.driver.nft;
 
 import io.selvedge.driver.Commands;
 import io.selvedge.model.IpAddress;
+import io.selvedge.plan.IkeWorker;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
@@ -47,7 +48,8 @@ public final class PacketTrace {
                     .flatMap(end ->
                             Stream.of(
                                     "udp %s 500".formatted(end),
-                                    "udp %s 4500 @th,64,32 0".formatted(end)))
+                                    "udp %s { 4500, %s } @th,64,32 0"
+                                            .formatted(end, IkeWorker.PORTS)))
                     .map(each -> each + TRACED)
                     .collect(Collectors.joining("\n"));
 
@@ -63,7 +65,10 @@ public final class PacketTrace {
     private static final Pattern PORTS = Pattern.compile(" udp sport (\\d+) udp dport (\\d+) ");
     private static final Pattern IN = Pattern.compile("\\biif \"([^\"]+)\"");
     private static final Pattern OUT = Pattern.compile("\\boif \"([^\"]+)\"");
-    private static final Set<String> IKE_PORTS = Set.of("500", "4500");
+    private static final Set<String> IKE_PORTS =
+            Stream.concat(Stream.of(500, 4500), IkeWorker.ALL.stream().map(IkeWorker::port))
+                    .map(String::valueOf)
+                    .collect(Collectors.toSet());
     private static final Pattern COUNTED = Pattern.compile(" counter packets \\d+ bytes \\d+");
     private static final Pattern DROPS = Pattern.compile("(.*) \\(verdict drop\\)|drop\\s*");
 

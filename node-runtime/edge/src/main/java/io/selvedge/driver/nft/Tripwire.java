@@ -142,9 +142,7 @@ public enum Tripwire {
         }
 
         private void make() {
-            var tunnels =
-                    "{ \"%s\", \"%s\" }"
-                            .formatted(NodeDefaults.RELAY_DEVICE, NodeDefaults.DIRECT_DEVICE);
+            var tunnels = "{ %s }".formatted(String.join(", ", NodeDefaults.TUNNEL_DEVICES));
             var script =
                     """
                     add table %1$s

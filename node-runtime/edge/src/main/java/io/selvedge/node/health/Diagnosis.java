@@ -15,6 +15,7 @@ import io.selvedge.paths.Knock;
 import io.selvedge.paths.PeerHealth.Fault;
 import io.selvedge.paths.PeerHealth.Step;
 import io.selvedge.plan.FilterResource.Pair;
+import io.selvedge.plan.IkeWorker;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.PeerPlan.Daemon;
@@ -163,7 +164,7 @@ final class Diagnosis {
     /** Why each of these is silent, by {@link Silence#key}, where anything shows it. */
     Map<String, Fault> of(List<Silence> silences, Plan plan) throws IOException {
         var cases = silences.stream().map(each -> Case.of(each, plan)).toList();
-        var tunnels = new TreeSet<String>();
+        var tunnels = new TreeSet<String>(IkeWorker.areIn(plan) ? IkeWorker.DEVICES : List.of());
         plan.peers()
                 .values()
                 .forEach(peer -> peer.routes().forEach(route -> tunnels.add(route.device())));

@@ -10,7 +10,7 @@ import io.selvedge.plan.NodeDefaults;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,16 +49,23 @@ public record RelayTrace(Commands host, Faults faults) implements Runnable {
     private @Nullable String culprit(Duration time) throws IOException {
         return new PacketTrace(host)
                 .listen(time).flows().values().stream()
-                        .filter(trail ->
-                                NodeDefaults.RELAY_DEVICE.equals(trail.entry())
-                                        && NodeDefaults.RELAY_DEVICE.equals(trail.device()))
-                        .map(PacketTrace.Trail::dropped)
-                        .filter(Objects::nonNull)
-                        .filter(drop -> !drop.isOurs())
-                        .min(Comparator.comparing(String::valueOf))
-                        .map(drop ->
+                        .filter(trail -> isTunnel(trail.entry()) && isTunnel(trail.device()))
+                        .filter(trail -> trail.dropped() != null && !trail.dropped().isOurs())
+                        .map(trail ->
                                 "packets from edge to edge are dropped here by %s: insert a rule there that accepts those from %s to %2$s"
-                                        .formatted(drop, NodeDefaults.RELAY_DEVICE))
+                                        .formatted(trail.dropped(), devices(trail)))
+                        .min(Comparator.naturalOrder())
                         .orElse(null);
+    }
+
+    /** A worker's stands for all. */
+    private static String devices(PacketTrace.Trail trail) {
+        return Stream.of(trail.entry(), trail.device()).allMatch(NodeDefaults.RELAY_DEVICE::equals)
+                ? NodeDefaults.RELAY_DEVICE
+                : "ipsec*";
+    }
+
+    private static boolean isTunnel(@Nullable String device) {
+        return device != null && NodeDefaults.TUNNEL_DEVICES.contains(device);
     }
 }

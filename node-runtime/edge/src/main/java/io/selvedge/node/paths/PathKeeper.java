@@ -288,6 +288,11 @@ public final class PathKeeper implements AutoCloseable {
                                 != steps.blocked().contains(peer.peer()))) {
             parts.core().accept(new NodeInput.UdpBlocked(steps.blocked()));
         }
+        if (current.peers().values().stream()
+                .anyMatch(
+                        peer -> peer.isPastWorker() != steps.pastWorkers().contains(peer.peer()))) {
+            parts.core().accept(new NodeInput.WorkersAway(steps.pastWorkers()));
+        }
     }
 
     /** A tunnel that answers nothing is asked for answers, in it and beside it. */

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -172,13 +173,9 @@ public record NodeSettings(
 
     /** The devices that Selvedge makes: what is on them is no underlay. */
     public Set<String> ownDevices() {
-        return Set.copyOf(
-                List.of(
-                        ownDevice,
-                        cniBridge,
-                        NodeDefaults.BESIDE_CALICO,
-                        NodeDefaults.RELAY_DEVICE,
-                        NodeDefaults.DIRECT_DEVICE));
+        var devices = new HashSet<>(NodeDefaults.TUNNEL_DEVICES);
+        devices.addAll(List.of(ownDevice, cniBridge, NodeDefaults.BESIDE_CALICO));
+        return Set.copyOf(devices);
     }
 
     /** A text that must not be blank; an {@link IllegalArgumentException} names the setting. */

@@ -226,7 +226,7 @@ public final class UplinkKeeper implements AutoCloseable {
     }
 
     private static Stream<Knock> doors(Stream<PeerPlan> peers, Uplink by, @Nullable Nat64 nat64) {
-        return peers.flatMap(peer -> Stream.ofNullable(peer.overUdp()))
+        return peers.flatMap(peer -> Stream.ofNullable(peer.toMain()))
                 .flatMap(connection ->
                         Stream.ofNullable(WayOut.reached(connection.remoteAddresses(), by, nat64))
                                 .map(address ->

@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.acceptance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.lab.Await;
+import io.selvedge.lab.Cut;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Two connectors that share their tunnels out, and two edges that only a relay joins (Q3). */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class IkeWorkersIT {
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Path EXAMPLE = LabUnderTest.checkout().resolve("examples/standby");
+    private static final List<String> CONNECTORS = List.of("cloud1", "cloud2");
+    private static final String MAIN = "ipsec0";
+    private static final String WORKER = "ipsec[1-8]";
+
+    private LabUnderTest fabric;
+
+    @BeforeAll
+    void up() {
+        fabric = LabUnderTest.up("workers", EXAMPLE);
+    }
+
+    @AfterAll
+    void down() {
+        try (var lab = fabric) {
+            assertThat(lab.clearTextPackets()).isZero();
+        }
+    }
+
+    @Test
+    @Order(1)
+    void edgesMoveToTheirWorkers(@TempDir Path folder) throws IOException {
+        awaitCarried(MAIN, MAIN);
+        try (var pinger = fabric.ping("edge1", "edge2")) {
+            fabric.lab()
+                    .applyManifests(
+                            Files.writeString(
+                                    folder.resolve("fabric.yaml"),
+                                    Files.readString(EXAMPLE.resolve("fabric.yaml"))
+                                            + "  connectorWorkers: true\n"));
+            awaitCarried(WORKER, WORKER);
+            fabric.figure("switched on: " + LabUnderTest.stop(pinger));
+        }
+        assertThat(device("cloud1", "edge1")).isNotEqualTo(device("cloud1", "edge2"));
+    }
+
+    @Test
+    @Order(2)
+    void oneThatDiesIsReplacedAndAllOutliveTheirNode() throws IOException {
+        var name = device("cloud2", "edge1").replace("ipsec", "ike-");
+        var dead = fabric.daemon("cloud2", name);
+        dead.destroyForcibly();
+        until("it is replaced", () -> fabric.isReplaced(dead, "cloud2", name));
+        awaitCarried(WORKER, WORKER);
+
+        var successor = fabric.daemon("cloud2", name);
+        fabric.lab().process("cloud2").kill();
+        fabric.lab().process("cloud2").start();
+        awaitCarried(WORKER, WORKER);
+        assertThat(fabric.daemon("cloud2", name)).isEqualTo(successor);
+    }
+
+    @Test
+    @Order(3)
+    void anEdgeWhoseFirewallHidesThemTakesTheMainDaemonsMeanwhile() {
+        fabric.run(
+                "edge1",
+                "nft",
+                "table inet strict { chain each { type filter hook input priority -10; udp sport 4511-4518 drop; }; }");
+        try {
+            awaitCarried(MAIN, WORKER);
+        } finally {
+            fabric.run("edge1", "nft", "delete table inet strict");
+        }
+        awaitCarried(WORKER, WORKER);
+    }
+
+    @Test
+    @Order(4)
+    void switchedOffTheyLeaveNothingAndStrandNobodyWhoWasAway() {
+        fabric.lab().cut(Cut.of("edge2", null));
+        fabric.lab().applyManifests(EXAMPLE.resolve("fabric.yaml"));
+        until("all are gone", () -> CONNECTORS.stream().allMatch(this::hasNoWorker));
+        fabric.lab().healAll();
+
+        awaitCarried(MAIN, MAIN);
+        assertThat(CONNECTORS).allMatch(this::hasNoWorker);
+    }
+
+    private boolean hasNoWorker(String connector) {
+        return fabric.run(connector, "sh", "-c", "ip link; ip rule; ss -lun")
+                .lines()
+                .noneMatch(line -> line.matches(".*(ipsec[1-8]|lookup 23[1-8]|:451[1-8])\\b.*"));
+    }
+
+    /** Until both connectors reach the two edges by such devices, and pods talk. */
+    private void awaitCarried(String first, String second) {
+        until(
+                "by %s and %s".formatted(first, second),
+                () ->
+                        CONNECTORS.stream()
+                                        .allMatch(each ->
+                                                device(each, "edge1").matches(first)
+                                                        && device(each, "edge2").matches(second))
+                                && fabric.lab().notCarrying().isEmpty()
+                                && Stream.of("edge1", "edge2")
+                                        .allMatch(edge ->
+                                                fabric.status(edge).isOnItsBestConnector()));
+        try (var pinger = fabric.ping("edge1", "edge2")) {
+            LabUnderTest.untilAnswered(List.of(pinger), PATIENCE);
+        }
+    }
+
+    /** Empty without a path. */
+    private String device(String connector, String edge) {
+        return fabric.run(
+                        connector,
+                        "ip",
+                        "route",
+                        "show",
+                        "table",
+                        "all",
+                        "match",
+                        fabric.lab().podAddress(edge + "-a"))
+                .lines()
+                .filter(route -> route.contains(" table 219 "))
+                .map(route -> route.split(" ", -1)[2])
+                .findFirst()
+                .orElse("");
+    }
+
+    private void until(String what, BooleanSupplier holds) {
+        assertThat(Await.until(PATIENCE, holds))
+                .as(() -> what + "\n" + fabric.lab().snapshot().table())
+                .isTrue();
+    }
+}
