@@ -18,7 +18,7 @@ public record Quota(int recordsMax, long bytesMax, int perSecond, int burst) {
      * Each of its records has all who keep it plan anew; of those that come too fast, a later
      * comparison brings the last.
      */
-    public static final Quota NODE = new Quota(128, 1 << 20, 4, 64);
+    public static final Quota NODE = new Quota(128, 1 << 20, 4, 32);
 
     /** A connector, which observes every node. */
     public static final Quota CONNECTOR = new Quota(100_000, 64 << 20, 2_000, 100_000);

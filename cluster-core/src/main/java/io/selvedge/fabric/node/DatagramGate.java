@@ -28,7 +28,7 @@ final class DatagramGate {
     private static final int SHORT = 512;
 
     /** What a datagram counts more that was proven and read, only to be one too many. */
-    private static final int FINE = 2;
+    private static final int FINE = 5;
 
     /** For bytes that were proven before. */
     private static final Verifier KNOWN = (_, _, _) -> true;

@@ -374,7 +374,7 @@ class FabricNodeTest {
                         new GossipMessage.Push(
                                 List.of(endpointOfTwo(TestKeys.signer(2), i + 1L).bytes()));
 
-        assertThat(provenInTenSeconds(0, 32, push)).isBetween(170, 220);
+        assertThat(provenInTenSeconds(0, 32, push)).isBetween(100, 130);
     }
 
     /** How many datagrams of edge 2 a node lets in. */
