@@ -7,6 +7,7 @@ import io.selvedge.fabric.gossip.HubPace;
 import io.selvedge.fabric.gossip.Recent;
 import io.selvedge.fabric.gossip.Refusal;
 import io.selvedge.fabric.gossip.SignedDatagram;
+import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.fabric.record.Verifier;
 import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Bytes;
@@ -92,8 +93,21 @@ final class DatagramGate {
     }
 
     /** What it let in of a node went beyond some rate: a hub hears less of that one. */
-    void fine(Subject node) {
-        paces.fine(node, FINE);
+    void fine(View view, Subject node, GossipMessage message) {
+        if (!(message instanceof GossipMessage.Push(var records)
+                && records.stream().allMatch(each -> isPassedOn(view, node, each)))) {
+            paces.fine(node, FINE);
+        }
+    }
+
+    /** Who passes another node's record on is not to blame for how fast that one writes. */
+    private static boolean isPassedOn(View view, Subject by, Bytes record) {
+        try {
+            var writer = view.writerOf(SignedRecord.parse(record).header().writer());
+            return writer != null && !writer.equals(by);
+        } catch (MalformedRecord garbage) {
+            return false;
+        }
     }
 
     private boolean isHub(View view) {

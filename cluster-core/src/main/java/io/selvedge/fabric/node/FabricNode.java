@@ -242,7 +242,7 @@ public final class FabricNode {
                         .anyMatch(each ->
                                 each instanceof FabricEffect.Refused(_, var cause, _)
                                         && cause == Refusal.RATE)) {
-                    gate.fine(node);
+                    gate.fine(view, node, message);
                 }
             }
         }

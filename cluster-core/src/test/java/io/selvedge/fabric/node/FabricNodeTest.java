@@ -377,6 +377,15 @@ class FabricNodeTest {
         assertThat(provenInTenSeconds(0, 32, push)).isBetween(100, 130);
     }
 
+    @Test
+    void butNotOfOneThatPassesSuchRecordsOn() {
+        IntFunction<GossipMessage> ofEdgeOne =
+                i -> new GossipMessage.Push(List.of(ownEndpoint(i + 1L).bytes()));
+
+        assertThat(provenInTenSeconds(0, 32, ofEdgeOne)).isEqualTo(320);
+        assertThat(node.refusals()).containsKey(Refusal.RATE);
+    }
+
     /** How many datagrams of edge 2 a node lets in. */
     private int provenInTenSeconds(
             int receiver, int perSecond, IntFunction<GossipMessage> message) {
