@@ -146,6 +146,9 @@ public final class Charon {
             throw new IOException("the IKE daemon is planned no more");
         }
         var inTheWay = examineBefore();
+        if (inTheWay != null && !isWhole()) {
+            throw inTheWay; // It would be ended, and none could follow it.
+        }
         var running = process();
         if (running == null ? answers() : isWell(running)) {
             served = true;
