@@ -6,6 +6,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.PeerPlan.Daemon;
 import io.selvedge.plan.Plan;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -33,6 +34,12 @@ final class SilentTunnels {
 
     /** The same for what connects: the daemon's own next attempt comes within two seconds. */
     static final int KNOCKS_WHILE_CONNECTING = 8;
+
+    /**
+     * A connector with workers answers by another daemon until it has looked, a crowded one so
+     * late.
+     */
+    static final Duration UNROUTED = Duration.ofSeconds(12);
 
     private final Map<Tunnel, Watch> watches = new HashMap<>();
     private final Map<Knock, Long> answers = new HashMap<>();
@@ -71,7 +78,7 @@ final class SilentTunnels {
                     if (Associations.carries(own) || Associations.isConnecting(own)) {
                         var tunnel = new Tunnel(peer.daemon(), own.id());
                         seen.add(tunnel);
-                        look(peer, tunnel, own, packetsIn(peer, own, observed), now);
+                        look(peer, tunnel, own, now);
                     }
                 }
             }
@@ -80,14 +87,8 @@ final class SilentTunnels {
         answers.keySet().retainAll(knocks);
     }
 
-    /** A connector with workers answers by the tunnel of another daemon until it has looked. */
-    private static long packetsIn(PeerPlan peer, Association own, Observed observed) {
-        return (peer.detours().assigned() == null || Associations.isConnecting(own))
-                ? Associations.packetsIn(own)
-                : Tunnels.with(peer, observed).packets(Association.Child::packetsIn);
-    }
-
-    private void look(PeerPlan peer, Tunnel tunnel, Association own, long in, long now) {
+    private void look(PeerPlan peer, Tunnel tunnel, Association own, long now) {
+        long in = Associations.packetsIn(own);
         long out = own.packetsOut();
         var watch = watches.get(tunnel);
         if (watch == null || watch.in() != in || out < watch.out()) {
@@ -114,9 +115,17 @@ final class SilentTunnels {
             }
         } else if (answered - watch.answered() + 1
                         >= (connecting ? KNOCKS_WHILE_CONNECTING : KNOCKS)
-                && (connecting || out - watch.outThen() >= UNANSWERED_BESIDE_KNOCKS)) {
+                && (connecting || out - watch.outThen() >= UNANSWERED_BESIDE_KNOCKS)
+                && !awaitsItsRoute(peer, own)) {
             dead.add(tunnel);
         }
+    }
+
+    private static boolean awaitsItsRoute(PeerPlan peer, Association own) {
+        return peer.detours().assigned() != null
+                && Associations.carries(own)
+                && Associations.packetsIn(own) == 0
+                && own.age().compareTo(UNROUTED) < 0;
     }
 
     /** Where to knock now. */

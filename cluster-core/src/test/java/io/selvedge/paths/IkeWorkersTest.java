@@ -106,6 +106,42 @@ class IkeWorkersTest {
         assertThat(ports(20, port -> port != worker.port())).containsExactly(OverTcp.PORT, 500);
     }
 
+    @Test
+    void aNewTunnelThatHearsNothingIsGivenTheTimeOfAConnectorsLook() {
+        var firstEnded = IntStream.range(0, 30).filter(this::isEndedUnanswered).findFirst();
+
+        assertThat(firstEnded).hasValue((int) SilentTunnels.UNROUTED.toSeconds());
+    }
+
+    private boolean isEndedUnanswered(int second) {
+        var connection = connection(edge, 0);
+        var child =
+                new Association.Child(
+                        1,
+                        connection.localSelectors(),
+                        connection.remoteSelectors(),
+                        "",
+                        "",
+                        0,
+                        5L * second);
+        var own =
+                new Association(
+                        1,
+                        connection.name(),
+                        connection.remoteId(),
+                        Association.State.ESTABLISHED,
+                        true,
+                        Fabrics.underlay(1),
+                        Fabrics.underlay(0),
+                        worker.port(),
+                        Duration.ofSeconds(second),
+                        List.of(child));
+        var steps = logic.step(edge, seen(own), second * 1_000L);
+        steps.knocks().forEach(knock -> logic.answered(knock, second * 1_000L));
+        return steps.actions().stream()
+                .anyMatch(each -> each.cause().contains("its peer's daemon answers"));
+    }
+
     /** Where the edge begins its tunnel, in so many seconds in which none stands. */
     private List<Integer> ports(int seconds, IntPredicate answering) {
         var ports = new ArrayList<Integer>();
