@@ -4,20 +4,14 @@ package io.selvedge.driver.ipsec;
 
 import io.selvedge.driver.Commands;
 import io.selvedge.file.BoundedFile;
-import io.selvedge.jvici.ViciClient;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -30,17 +24,12 @@ import org.slf4j.LoggerFactory;
  */
 public final class Charon {
     private static final Logger LOG = LoggerFactory.getLogger(Charon.class);
-    private static final Duration START_MAX = Duration.ofSeconds(10);
-    private static final Duration POLL = Duration.ofMillis(5);
 
     /** With a daemon that may hang, and has mostly let a call time out before. */
     private static final Duration PATIENCE = Duration.ofMillis(1_500);
 
     /** For one that is asked to end. */
     private static final Duration FAREWELL = Duration.ofMillis(500);
-
-    /** After a start in vain, for what was in its way may take a while to go. */
-    private static final Duration START_PAUSE = Duration.ofSeconds(3);
 
     /** How long a daemon may be silent that works, or waits for a processor. */
     private static final Duration BUSY_MAX = Duration.ofSeconds(30);
@@ -49,6 +38,7 @@ public final class Charon {
 
     private final CharonSettings settings;
     private final Esp wanted;
+    private final DaemonStart start;
     private final XfrmDevice xfrm;
     private final DaemonRouting routing;
     private final Batching batching = new Batching(new Commands(List.of()));
@@ -83,6 +73,7 @@ public final class Charon {
             CharonSettings settings, Esp wanted, @Nullable Charon before, Consumer<String> healed) {
         this.settings = settings;
         this.wanted = wanted;
+        this.start = new DaemonStart(settings);
         this.xfrm =
                 new XfrmDevice(
                         new Commands(settings.launcher()),
@@ -150,24 +141,24 @@ public final class Charon {
             throw inTheWay; // It would be ended, and none could follow it.
         }
         var running = process();
-        if (running == null ? answers() : isWell(running)) {
+        if (running == null ? start.answers() : isWell(running)) {
             served = true;
             return false;
         }
         if (inTheWay != null) {
             throw inTheWay;
         }
-        if (refusal != null && System.nanoTime() - refusedAt < START_PAUSE.toNanos()) {
+        if (refusal != null && System.nanoTime() - refusedAt < DaemonStart.PAUSE.toNanos()) {
             throw refusal;
         }
         if (running == null && served) {
             replaced("the IKE daemon has ended");
         }
         try {
-            var started = start();
-            awaitAnswer(started);
+            start.requireBinary();
+            var started = start.launch(prepare());
             try {
-                requirePorts(started);
+                start.requirePorts(started);
                 requireDevice();
             } catch (IOException incomplete) {
                 started.destroyForcibly();
@@ -280,7 +271,7 @@ public final class Charon {
         }
         var process = new DaemonProcess(running.pid());
         var pulse = process.pulse();
-        if (answers(PATIENCE)) {
+        if (start.answers(PATIENCE)) {
             silentSince = 0;
             return true;
         }
@@ -308,69 +299,6 @@ public final class Charon {
         silentSince = 0;
         running.destroyForcibly();
         running.onExit().completeOnTimeout(running, 5, TimeUnit.SECONDS).join();
-    }
-
-    /** A daemon without its ports runs on and is never reached. */
-    private void requirePorts(ProcessHandle started) throws IOException {
-        var process = new DaemonProcess(started.pid());
-        var missing = new TreeSet<>(List.of(settings.port(), settings.natPort()));
-        missing.remove(0);
-        missing.removeAll(process.udpPorts());
-        if (missing.isEmpty()) {
-            return;
-        }
-        int port = missing.first();
-        var holder = process.holderOf(port);
-        throw new IOException(
-                "UDP port %d, which the IKE daemon needs, is held by %s: end that; tried again every %d s"
-                        .formatted(
-                                port,
-                                holder == null ? "nobody any more" : holder,
-                                START_PAUSE.toSeconds()));
-    }
-
-    private boolean answers() {
-        return answers(Duration.ofSeconds(2));
-    }
-
-    private boolean answers(Duration patience) {
-        if (!Files.exists(settings.socket())) {
-            return false;
-        }
-        try (var client = new ViciClient(settings.socket(), patience)) {
-            client.call("version");
-            return true;
-        } catch (IOException notYet) {
-            return false;
-        }
-    }
-
-    private ProcessHandle start() throws IOException {
-        if (!Files.isExecutable(settings.binary())) {
-            throw new IOException(
-                    "there is no IKE daemon at %s; install the package charon-systemd, or set ipsec.charon"
-                            .formatted(settings.binary()));
-        }
-        Files.createDirectories(
-                settings.directory(),
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-        Files.writeString(settings.configuration(), settings.text(prepare()));
-        Files.deleteIfExists(settings.socket());
-        var command = new ArrayList<>(List.of("setsid"));
-        command.addAll(settings.launcher());
-        command.add(settings.binary().toString());
-        var builder = new ProcessBuilder(command).directory(Path.of("/").toFile());
-        builder.redirectInput(Path.of("/dev/null").toFile());
-        builder.redirectErrorStream(true);
-        builder.redirectOutput(settings.output().toFile());
-        builder.environment().clear();
-        builder.environment().put("PATH", "/usr/sbin:/usr/bin:/sbin:/bin");
-        builder.environment().put("STRONGSWAN_CONF", settings.configuration().toString());
-        var process = builder.start().toHandle();
-        var fresh = settings.directory().resolve("charon.pid.new");
-        Files.writeString(fresh, process.pid() + "\n");
-        Files.move(fresh, settings.pid(), StandardCopyOption.ATOMIC_MOVE);
-        return process;
     }
 
     /**
@@ -419,22 +347,6 @@ public final class Charon {
                     "the IKE daemon did not get the device %s, which another program holds: end that,"
                                     .formatted(settings.device())
                             + " or 'ip link delete' it");
-        }
-    }
-
-    private void awaitAnswer(ProcessHandle process) throws IOException {
-        long deadline = System.nanoTime() + START_MAX.toNanos();
-        while (!answers()) {
-            if (!process.isAlive()) {
-                throw new IOException("the IKE daemon ended at once: " + log().lastWords());
-            }
-            if (System.nanoTime() > deadline) {
-                throw new IOException(
-                        "the IKE daemon did not answer on %s: %s"
-                                .formatted(settings.socket(), log().lastWords()));
-            }
-            // The socket appears when charon's plugins are loaded; nothing else tells.
-            LockSupport.parkNanos(POLL.toNanos());
         }
     }
 

@@ -363,6 +363,25 @@ abstract class CharonContract extends IpsecBackendContract {
     }
 
     @Test
+    void endsNoDaemonThatNoneCouldFollow() throws IOException {
+        var before =
+                new Charon(
+                        new CharonSettings(
+                                dir.resolve("x"), Path.of("/no/charon"), leftNamespace.prefix()),
+                        esp());
+        var after = new Charon(settings("left", leftNamespace), esp(), before, _ -> {});
+        var process = Objects.requireNonNull(leftCharon.process());
+        left.close();
+        assertThat(after.ensureRunning()).as("a whole one goes on").isFalse();
+
+        leftNamespace.ip("link", "delete", "ipsec0");
+
+        assertThatThrownBy(after::ensureRunning)
+                .hasMessageContaining("no IKE daemon at /no/charon");
+        assertThat(leftCharon.process()).isEqualTo(process);
+    }
+
+    @Test
     void refusesAPrivateKeyThatIsNotOfThePublicOne() throws IOException {
         left.close();
         left =
