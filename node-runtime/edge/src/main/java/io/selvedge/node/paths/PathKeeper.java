@@ -24,7 +24,6 @@ import io.selvedge.paths.Reflection;
 import io.selvedge.paths.Steps;
 import io.selvedge.plan.Diff;
 import io.selvedge.plan.IpResource;
-import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.PeerPlan.Daemon;
 import io.selvedge.plan.Plan;
 import java.io.IOException;
@@ -44,8 +43,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,9 +63,6 @@ public final class PathKeeper implements AutoCloseable {
 
     /** Packets to one peer in a tick that are more than the fabric's own: pods talk. */
     private static final int TALK = 3;
-
-    /** Knocks at a door in a second: one of two is answered soon, also where much is lost. */
-    private static final int KNOCKS = 2;
 
     /** Makes a prober that probes from an address, with a TOS. */
     @FunctionalInterface
@@ -105,25 +99,16 @@ public final class PathKeeper implements AutoCloseable {
 
     private final Parts parts;
     private final LongSupplier millis;
-    private final Consumer<BooleanSupplier> mailbox;
     private final Traversal traversal;
     private final Map<RecordType, Payload> said = new HashMap<>();
-    private final Knocker knocker;
-    private final ProbeLog probes = new ProbeLog();
-    private final PathLogic logic = new PathLogic(probes);
+    private final PathLogic logic;
+    private final PathProbes probes;
     private @Nullable Plan plan;
-    private @Nullable Prober relayProber;
-    private @Nullable Prober directProber;
-    private @Nullable Prober watcher;
     private @Nullable SortedSet<String> routes;
     private @Nullable SortedSet<String> brought;
     private final Map<Daemon, Listings> last = new EnumMap<>(Daemon.class);
     private final Set<Daemon> away = EnumSet.noneOf(Daemon.class);
-    private SortedSet<Knock> knocks = new TreeSet<>();
-    private SortedSet<IpAddress> silent = new TreeSet<>();
-    private SortedSet<IpAddress> asked = new TreeSet<>();
     private int ticks;
-    private int answers;
 
     /** The tick when the daemon of direct paths was last asked, and whether pods talked by then. */
     private int heard;
@@ -144,8 +129,9 @@ public final class PathKeeper implements AutoCloseable {
     public PathKeeper(Parts parts, LongSupplier millis, Consumer<BooleanSupplier> mailbox) {
         this.parts = parts;
         this.millis = millis;
-        this.mailbox = mailbox;
-        this.knocker = parts.knockers().open(door -> mailbox.accept(() -> answered(door)));
+        var log = new ProbeLog();
+        this.logic = new PathLogic(log);
+        this.probes = new PathProbes(parts, logic, log, millis, mailbox);
         this.traversal =
                 parts.traversals().apply(seen -> mailbox.accept(() -> logic.reflected(seen)));
     }
@@ -162,7 +148,7 @@ public final class PathKeeper implements AutoCloseable {
 
     /** Whether it compares connectors, and so has news that cannot wait. */
     public boolean isComparing() {
-        return watcher != null;
+        return probes.isComparing();
     }
 
     /** Takes over a plan that the machine holds; true when it is another one. */
@@ -171,7 +157,7 @@ public final class PathKeeper implements AutoCloseable {
             return false;
         }
         plan = next;
-        probe(next);
+        probes.keep(next);
         return true;
     }
 
@@ -183,8 +169,8 @@ public final class PathKeeper implements AutoCloseable {
     /** Has a direct path that still carries probed at once: its other end has left it. */
     public void doubt(Subject peer) {
         var planned = plan == null ? null : plan.peers().get(peer);
-        if (planned != null && directProber != null && logic.isCarried(planned)) {
-            directProber.doubt(new TreeSet<>(Set.of(planned.address())));
+        if (planned != null && logic.isCarried(planned)) {
+            probes.doubt(new TreeSet<>(Set.of(planned.address())));
         }
     }
 
@@ -210,22 +196,7 @@ public final class PathKeeper implements AutoCloseable {
             doubt();
         }
         sparing = ticks % DAEMONS_EVERY != 0 && !hastened && isCalm();
-        answers = 0;
-        knocks.forEach(this::knock);
-    }
-
-    /** The next look makes of it what is to be made. */
-    private boolean answered(Knock door) {
-        logic.answered(door, millis.getAsLong());
-        return false;
-    }
-
-    /** True when it may change a path. */
-    private boolean answered(IpAddress address) {
-        long now = millis.getAsLong();
-        answers++;
-        probes.answered(address, now);
-        return plan != null && logic.isNews(plan, address, now);
+        probes.tick();
     }
 
     /** Looks at everything, and does what is to be done; at rest, not at each tick. */
@@ -240,7 +211,8 @@ public final class PathKeeper implements AutoCloseable {
         try {
             var observed = observe().adoptedBy(current);
             var steps = logic.step(current, observed, millis.getAsLong());
-            suspect(steps, current);
+            settled = steps.settled();
+            probes.suspect(steps, current);
             if (steps.doubtful()) {
                 parts.core().accept(new NodeInput.MachineDoubted());
             }
@@ -264,11 +236,8 @@ public final class PathKeeper implements AutoCloseable {
 
     @Override
     public void close() {
-        knocker.close();
+        probes.close();
         traversal.close();
-        Stream.of(relayProber, directProber, watcher)
-                .filter(Objects::nonNull)
-                .forEach(Prober::close);
     }
 
     private void tell(Steps steps, Plan current) {
@@ -295,100 +264,6 @@ public final class PathKeeper implements AutoCloseable {
         }
     }
 
-    /** A tunnel that answers nothing is asked for answers, in it and beside it. */
-    private void suspect(Steps steps, Plan current) {
-        steps.knocks().stream().filter(door -> !knocks.contains(door)).forEach(this::knock);
-        knocks = steps.knocks();
-        settled = steps.settled();
-        var own = current.ownAddress();
-        if (watcher == null && own != null && !steps.watched().isEmpty()) {
-            watcher = parts.watchers().open(own, 0, new Watching());
-        }
-        if (watcher != null) {
-            watcher.watch(steps.watched(), steps.watched());
-        }
-        if (!silent.equals(steps.silent()) || !asked.equals(steps.asked())) {
-            silent = steps.silent();
-            asked = steps.asked();
-            probe(current);
-        }
-        if (directProber != null && !steps.unanswered().isEmpty()) {
-            directProber.doubt(steps.unanswered());
-        }
-    }
-
-    /** Hears what becomes of the probes by which a direct path is compared with the relay. */
-    private final class Probing implements FpingProber.Listener {
-        @Override
-        public void answered(IpAddress address) {
-            mailbox.accept(() -> PathKeeper.this.answered(address));
-        }
-
-        @Override
-        public void missed(IpAddress address) {
-            mailbox.accept(() -> {
-                probes.timedOut(address);
-                return false;
-            });
-        }
-    }
-
-    /** Hears what becomes of the probes by which connectors are compared. */
-    private final class Watching implements FpingProber.Listener {
-        @Override
-        public void answered(IpAddress connector) {
-            mailbox.accept(() -> logic.watched(connector, millis.getAsLong()));
-        }
-
-        @Override
-        public void missed(IpAddress connector) {
-            mailbox.accept(() -> {
-                logic.missed(connector, millis.getAsLong());
-                return false;
-            });
-        }
-    }
-
-    private void knock(Knock door) {
-        for (int i = 0; i < KNOCKS; i++) {
-            knocker.knock(door);
-        }
-    }
-
-    /**
-     * Probes are for choosing between two ways: the relay is asked when a direct path is amiss, or
-     * when it is silent itself.
-     */
-    private void probe(Plan next) {
-        var source = next.ownAddress();
-        if (source == null || (parts.direct() == null && relayProber == null && silent.isEmpty())) {
-            return;
-        }
-        if (relayProber == null || directProber == null) {
-            relayProber = parts.probers().open(source, 0, new Probing());
-            directProber = parts.probers().open(source, IpResource.PROBE_TOS, new Probing());
-        }
-        var peers = addresses(next, Daemon.DIRECT);
-        directProber.watch(peers, among(peers, asked));
-        var relays = addresses(next, Daemon.RELAY);
-        var doubtful = among(relays, silent);
-        relayProber.watch(peers.isEmpty() ? doubtful : relays, doubtful);
-    }
-
-    private static SortedSet<IpAddress> among(
-            SortedSet<IpAddress> addresses, SortedSet<IpAddress> chosen) {
-        var among = new TreeSet<>(addresses);
-        among.retainAll(chosen);
-        return among;
-    }
-
-    private static SortedSet<IpAddress> addresses(Plan plan, Daemon daemon) {
-        return plan.peers().values().stream()
-                .filter(peer -> peer.daemon() == daemon)
-                .map(PeerPlan::address)
-                .collect(Collectors.toCollection(TreeSet::new));
-    }
-
     /**
      * Nobody talks but the fabric itself, and no prober is in a hurry: a tunnel that ends says so
      * itself, and asking costs a millisecond of processor time at both ends.
@@ -396,12 +271,10 @@ public final class PathKeeper implements AutoCloseable {
     private boolean isCalm() {
         return parts.direct() != null
                 && settled
-                && silent.isEmpty()
-                && knocks.isEmpty()
+                && probes.isCalm()
                 && away.isEmpty()
                 && !talking
                 && !logic.paths().isEmpty()
-                && answers <= logic.paths().size()
                 && logic.paths().values().stream().allMatch(path -> path.state() == State.UP);
     }
 
