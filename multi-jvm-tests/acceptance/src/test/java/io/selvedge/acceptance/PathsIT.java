@@ -8,6 +8,7 @@ import io.selvedge.lab.Await;
 import io.selvedge.lab.Cut;
 import io.selvedge.lab.Exec;
 import io.selvedge.lab.NodeAnswer;
+import io.selvedge.lab.NodeProcess;
 import io.selvedge.lab.Outage;
 import io.selvedge.lab.Pinger;
 import java.io.IOException;
@@ -53,6 +54,12 @@ class PathsIT {
      */
     static final int UNDER_WAY = 4;
 
+    /** By then the carrier's NAT has forgotten a mapping that nobody keeps. */
+    private static final Duration FORGOTTEN = Duration.ofSeconds(35);
+
+    /** In an answer that has passed the two nodes and no relay. */
+    private static final String DIRECT = "ttl=62";
+
     private static final Path EXAMPLE = LabUnderTest.checkout().resolve("examples/paths");
 
     /** By the kinds of their NATs: see the example's lab.yaml. */
@@ -83,28 +90,30 @@ class PathsIT {
     void n5_holesComeAboutWhereTheNatsLetThem() {
         awaitDirect(PUNCHED);
         assertThat(way("edge1", "edge3")).matches("relay \\(cloud[12]\\)");
-        assertThat(fabric.run("edge1-a", "ping", "-c1", "-W5", fabric.lab().podAddress("edge2-a")))
-                .contains("ttl=62");
+        assertThat(ping("edge1", "edge2")).contains(DIRECT);
+        assertThat(associations("edge6", "direct"))
+                .as("hairpin: by the outside of the NAT that both are behind")
+                .containsPattern("remote 'edge7' @ \\S+\\[24501]");
+        assertThat(ping("edge6", "edge7")).contains(DIRECT);
     }
 
     @Test
     @Order(2)
     void n5_aMappingThatChangesIsPunchedAnew() {
-        // In a zone of its own the carrier's NAT has forgotten all, and it takes another port.
-        Exec.must(
-                List.of("ip", "netns", "exec", "selv-paths-box-carrier-outer", "nft", "-f", "-"),
-                """
-                insert rule inet box postrouting oifname "wan" udp sport 4500 masquerade to :15500
-                table inet anew { chain each { type filter hook prerouting priority raw; ct zone set 1; }; }
-                """);
+        remapEdge2(15_500);
+    }
 
-        for (var peer : List.of("edge1", "edge5")) {
-            until(
-                    peer + " is direct by the new port",
-                    () ->
-                            associations(peer, "direct").contains("[15500]")
-                                    && fabric.path(peer, "edge2").equals("direct")
-                                    && fabric.path("edge2", peer).equals("direct"));
+    @Test
+    @Order(2)
+    void n5_aHoleOutlastsTheTimeOutOfItsNatWhileNobodyTalksOrProbes() {
+        awaitDirect(List.of("1-2"));
+        var ends = List.of(fabric.lab().process("edge1"), fabric.lab().process("edge2"));
+        ends.forEach(NodeProcess::kill);
+        try {
+            Await.pass(FORGOTTEN);
+            assertThat(ping("edge1", "edge2")).contains(DIRECT);
+        } finally {
+            ends.forEach(NodeProcess::start);
         }
     }
 
@@ -164,8 +173,7 @@ class PathsIT {
                     .isTrue();
             LabUnderTest.untilAnswered(List.of(relayed, behind), SOON);
             fabric.figure("half cut: " + Pinger.stop(List.of(relayed, behind)));
-            assertThat(fabric.run("edge1-a", "ping", "-c1", "-W5", lab.podAddress("edge3-a")))
-                    .contains("ttl=60");
+            assertThat(ping("edge1", "edge3")).contains("ttl=60");
         } finally {
             lab.healAll();
         }
@@ -262,7 +270,7 @@ class PathsIT {
 
     @Test
     @Order(7)
-    void n5_withoutAnyConnectorAnEdgeRelaysWithinItsCommunity() {
+    void n5_withoutAnyConnectorAnEdgeRelaysAndTellsMappingsWithinItsCommunity() {
         var lab = fabric.lab();
         try (var pinger = fabric.ping("edge1", "edge3")) {
             LabUnderTest.untilAnswered(List.of(pinger), SOON);
@@ -279,6 +287,7 @@ class PathsIT {
                     lab.netns("edge1-a")
                             .command(List.of("ping", "-c1", "-W1", lab.podAddress("edge6-a")));
             assertThat(Exec.run(stranger, "").code()).isNotZero();
+            remapEdge2(16_500);
         } finally {
             lab.healAll();
         }
@@ -304,6 +313,39 @@ class PathsIT {
         assertThat(Exec.must(List.of("grep", "-rh", "", flights), ""))
                 .containsPattern("edge1   terminate: .*silent, while another connector answers")
                 .contains("packets: ");
+    }
+
+    /** Has the carrier's NAT take another port, and waits for the holes by that one. */
+    private void remapEdge2(int port) {
+        // In a zone of its own it has forgotten all.
+        Exec.must(
+                List.of("ip", "netns", "exec", "selv-paths-box-carrier-outer", "nft", "-f", "-"),
+                """
+                insert rule inet box postrouting oifname "wan" udp sport 4500 masquerade to :%1$d
+                add table inet anew
+                flush table inet anew
+                table inet anew { chain each { type filter hook prerouting priority raw; ct zone set %1$d; }; }
+                """
+                        .formatted(port));
+        for (var peer : List.of("edge1", "edge5")) {
+            until(
+                    peer + " is direct by port " + port,
+                    () ->
+                            associations(peer, "direct").contains("[" + port + "]")
+                                    && fabric.path(peer, "edge2").equals("direct")
+                                    && fabric.path("edge2", peer).equals("direct")
+                                    && ping(peer, "edge2").contains(DIRECT));
+        }
+    }
+
+    /** What ping(8) says of one packet from pod to pod. */
+    private String ping(String from, String to) {
+        var lab = fabric.lab();
+        return Exec.run(
+                        lab.netns(from + "-a")
+                                .command(List.of("ping", "-c1", "-W5", lab.podAddress(to + "-a"))),
+                        "")
+                .out();
     }
 
     /** All carry, and every edge has said where it is to be sought. */
