@@ -9,12 +9,14 @@ import io.selvedge.lab.Cut;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The example beside Flannel, with a second connector. */
 class AgentsFollowIT {
@@ -47,9 +49,10 @@ class AgentsFollowIT {
                                       name: edge1\
                                     """));
 
-    @Test
-    void n7_aCloudAgentReachesAnEdgeByTheConnectorThatThisHolds(@TempDir Path folder)
-            throws IOException {
+    @ParameterizedTest(name = "connectorWorkers: {0}")
+    @ValueSource(booleans = {false, true})
+    void n7_aCloudAgentReachesAnEdgeByTheConnectorThatThisHolds(
+            boolean workers, @TempDir Path folder) throws IOException {
         for (var more : MORE.entrySet()) {
             var text =
                     Files.readString(
@@ -60,6 +63,10 @@ class AgentsFollowIT {
                     folder.resolve(more.getKey()),
                     text.replace(more.getValue().getFirst(), more.getValue().getLast()));
         }
+        Files.writeString(
+                folder.resolve("fabric.yaml"),
+                "  connectorWorkers: %b%n".formatted(workers),
+                StandardOpenOption.APPEND);
         try (var fabric = LabUnderTest.up("follow", folder)) {
             var lab = fabric.lab();
             assertThat(Await.until(PATIENCE, () -> fabric.status("edge1").isOnItsBestConnector()))
@@ -68,6 +75,23 @@ class AgentsFollowIT {
             var second = fabric.status("edge1").connectors().getLast();
             awaitRoute(fabric, first);
 
+            assertThat(
+                            Await.until(
+                                    PATIENCE,
+                                    () ->
+                                            workers
+                                                    == fabric.run(
+                                                                    first,
+                                                                    "ip",
+                                                                    "route",
+                                                                    "show",
+                                                                    "table",
+                                                                    "219",
+                                                                    "match",
+                                                                    lab.podAddress("edge1-a"))
+                                                            .matches("(?s).* dev ipsec[1-8] .*")))
+                    .as("a worker has the edge, if there are any")
+                    .isTrue();
             for (var cut : List.of(Cut.of("edge1", first), Cut.of(first, null))) {
                 try (var pinger = fabric.ping("cloud2", "edge1");
                         var within = fabric.ping("cloud2", second)) {
