@@ -38,6 +38,19 @@ lab heal cloud2; lab cut edge1 cloud1; lab cut edge2 cloud2
 until says edge1 '"held":\["cloud2"\]' && says edge2 '"held":\["cloud1"\]'; do pause; done
 talk '"path":"relay"'
 lab heal
+printf '  connectorWorkers: true\n  connectorTCPPort: 443\n' >>/opt/lab/fabric.yaml
+lab apply -f /opt/lab/fabric.yaml; lab cut edge1 edge2
+by() { for c in cloud1 cloud2; do until on $c ip route show table 219 match "$1" | grep -q "dev $2"; do pause; done; done; echo "$1 by $2"; }
+by 10.244.1.2 'ipsec[1-8]'; by 10.244.2.2 'ipsec[1-8]'
+talk '"path":"relay"'
+on box-home nft 'table inet strict { chain each { type filter hook forward priority -10; meta l4proto udp drop; }; }'
+until says edge1 '"transport":"tcp"'; do pause; done
+talk '"path":"relay"'
+on box-home nft delete table inet strict
+sed -i /connectorWorkers/d /opt/lab/fabric.yaml
+lab apply -f /opt/lab/fabric.yaml; lab heal
+while on cloud1 ip -o link | grep -q 'ipsec[1-8]' || says edge1 '"transport":"tcp"'; do pause; done
+by 10.244.1.2 ipsec0; by 10.244.2.2 ipsec0; since=$SECONDS
 sed -i 's/backend = auto/backend = userspace/' /run/selvedge-lab/lab/nodes/edge2/node.conf
 lab kill edge2; lab start edge2
 until says edge2 '"esp":"userspace"'; do pause; done
