@@ -152,7 +152,8 @@ public record CharonSettings(
         }
         charon {
           load_modular = no
-          load = random nonce openssl pem pkcs1 pkcs8 pubkey x509 revocation constraints kdf drbg \
+          # OpenSSL looks its cipher up for each packet; without aesni, as on ARM, it serves.
+          load = random nonce aesni openssl pem pkcs1 pkcs8 pubkey x509 revocation constraints kdf drbg \
         %skernel-netlink socket-default vici counters
           install_virtual_ip = no
           port = %d
