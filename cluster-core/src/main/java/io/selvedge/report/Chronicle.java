@@ -14,10 +14,13 @@ import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,13 +29,33 @@ import org.jspecify.annotations.Nullable;
  * the process did, and is reported as found. Owned by one thread.
  */
 public final class Chronicle {
+    private static final int GIVEN_UP_MAX = 1_024;
+
     private @Nullable Plan plan;
+    private long epoch;
+    private final SequencedSet<Subject> givenUp = new LinkedHashSet<>();
     private final Map<Subject, Carriage> carriages = new TreeMap<>();
     private final Set<Subject> unseen = new HashSet<>();
 
     /** How a peer is reached, as far as a change of it is worth a report. */
     private record Carriage(Way way, Set<Long> children, Set<String> ends) {
         static final Carriage NONE = new Carriage(Way.NONE, Set.of(), Set.of());
+    }
+
+    /**
+     * An authority in another epoch may have lost what it was told: it hears again what was given
+     * up, and at the next look what stands.
+     */
+    public List<Report> heardIn(long next) {
+        boolean same = epoch == next;
+        epoch = next;
+        if (same || plan == null) {
+            return List.of();
+        }
+        carriages.clear();
+        unseen.addAll(plan.peers().keySet());
+        var cause = Cause.of(Cause.found("planned no more"));
+        return givenUp.stream().map(peer -> tunnel(peer, Stage.REMOVED, Way.NONE, cause)).toList();
     }
 
     /** What another plan changes; nothing when it is equal to the last. */
@@ -53,6 +76,7 @@ public final class Chronicle {
                     if (before == null) {
                         unseen.add(peer);
                     } else if (!peers.containsKey(peer)) {
+                        givenUp.remove(peer);
                         reports.add(
                                 tunnel(peer, Stage.PLANNED, Way.NONE, cause("planned", planned)));
                     }
@@ -61,6 +85,9 @@ public final class Chronicle {
             if (!next.peers().containsKey(peer)) {
                 carriages.remove(peer);
                 unseen.remove(peer);
+                if (givenUp.add(peer) && givenUp.size() > GIVEN_UP_MAX) {
+                    givenUp.removeFirst();
+                }
                 reports.add(
                         tunnel(peer, Stage.REMOVED, Way.NONE, cause("planned no more", planned)));
             }
@@ -73,8 +100,11 @@ public final class Chronicle {
      *
      * @param held the plan that the machine still holds, which may be older than the last one: of a
      *     peer that was given up since there is nothing more to tell
+     * @param dead whether no probe of a peer is answered: a relay that stands says nothing of what
+     *     is behind it
      */
-    public List<Report> seen(Plan held, Observed observed, Map<String, PeerPath> paths) {
+    public List<Report> seen(
+            Plan held, Observed observed, Map<String, PeerPath> paths, Predicate<Subject> dead) {
         var reports = new ArrayList<Report>();
         var wanted = plan == null ? held : plan;
         for (var peer : held.peers().values()) {
@@ -82,7 +112,11 @@ public final class Chronicle {
             if (path == null || !wanted.peers().containsKey(peer.peer())) {
                 continue;
             }
-            var now = new Carriage(way(path), Set.copyOf(path.childIds()), ends(peer, observed));
+            var now =
+                    new Carriage(
+                            way(path, dead.test(peer.peer())),
+                            Set.copyOf(path.childIds()),
+                            ends(peer, observed));
             var known = carriages.put(peer.peer(), now);
             var before = known == null ? Carriage.NONE : known;
             boolean found = unseen.remove(peer.peer());
@@ -142,11 +176,11 @@ public final class Chronicle {
         return ends;
     }
 
-    private static Way way(PeerPath path) {
+    private static Way way(PeerPath path, boolean dead) {
         return switch (path.way()) {
             case DIRECT -> Way.DIRECT;
             case LAN -> Way.LAN;
-            case RELAY -> Way.RELAY;
+            case RELAY -> dead ? Way.NONE : Way.RELAY;
             case NONE -> Way.NONE;
         };
     }

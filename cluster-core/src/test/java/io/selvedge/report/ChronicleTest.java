@@ -31,6 +31,7 @@ class ChronicleTest {
 
     private final Plan plan = plan(Map.of("line", List.of(1, 2)));
     private final Chronicle chronicle = new Chronicle();
+    private boolean dead;
 
     @Test
     void aPlanIsReportedWithWhatItChangesAndWhy() {
@@ -103,6 +104,36 @@ class ChronicleTest {
         assertThat(see(PeerPath.Way.DIRECT, up(2, "10.99.2.2"))).startsWith("ESTABLISHED");
     }
 
+    @Test
+    void noRelayCarriesToTheDead() {
+        chronicle.planned(plan);
+        assertThat(see(PeerPath.Way.RELAY)).startsWith("RELAYED");
+
+        dead = true;
+        assertThat(see(PeerPath.Way.RELAY)).isEqualTo("LOST NONE nothing carries");
+
+        dead = false;
+        assertThat(see(PeerPath.Way.RELAY)).startsWith("RELAYED");
+    }
+
+    @Test
+    void anAuthorityInAnotherEpochHearsAgainWhatStandsAndWhatWent() {
+        assertThat(chronicle.heardIn(1)).isEmpty();
+        chronicle.planned(plan);
+        assertThat(see(PeerPath.Way.RELAY)).isNotEmpty();
+        assertThat(chronicle.heardIn(1)).isEmpty();
+        assertThat(see(PeerPath.Way.RELAY)).isEmpty();
+
+        assertThat(chronicle.heardIn(2)).isEmpty();
+        assertThat(see(PeerPath.Way.RELAY)).isEqualTo("RELAYED RELAY as found: the relay carries");
+
+        chronicle.planned(plan(Map.of()));
+        assertThat(stages(chronicle.heardIn(3))).containsExactly(Stage.REMOVED);
+
+        chronicle.planned(plan);
+        assertThat(chronicle.heardIn(4)).isEmpty();
+    }
+
     private static Plan plan(Map<String, List<Integer>> communities) {
         return Fabrics.plan(1, Fabrics.view(Fabrics.of(EDGES, communities)));
     }
@@ -115,7 +146,7 @@ class ChronicleTest {
         }
         var path = new PeerPath("node2", PeerPath.State.UP, way, ids, ids, 0);
         var observed = new Observed(List.of(), List.of(associations), new TreeSet<>());
-        var reports = chronicle.seen(plan, observed, Map.of("node2", path));
+        var reports = chronicle.seen(plan, observed, Map.of("node2", path), _ -> dead);
         assertThat(reports).hasSizeLessThan(2);
         return reports.isEmpty() ? "" : words((Report.Tunnel) reports.getFirst());
     }

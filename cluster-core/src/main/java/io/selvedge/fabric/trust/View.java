@@ -223,6 +223,20 @@ public final class View {
                 && deaths(record.scope()).include(record);
     }
 
+    /**
+     * The highest in which an authority has published settings: it grows when a journal is restored
+     * or rebuilt.
+     */
+    public long epoch() {
+        return held.getOrDefault(FABRIC, List.of()).stream()
+                .filter(said -> said.payload() instanceof FabricSettings)
+                .map(Statement::header)
+                .filter(header -> isAuthority(header.writer()) && !isRevoked(header.writer()))
+                .mapToLong(header -> header.version().epoch())
+                .max()
+                .orElse(0);
+    }
+
     /** The settings of the fabric, or null before they are known. */
     public @Nullable Believed<FabricSettings> settings() {
         return settings;
@@ -371,7 +385,8 @@ public final class View {
                 && Objects.equals(settings, that.settings)
                 && grants().equals(that.grants())
                 && communities.equals(that.communities)
-                && sightings.equals(that.sightings);
+                && sightings.equals(that.sightings)
+                && epoch() == that.epoch();
     }
 
     @Override

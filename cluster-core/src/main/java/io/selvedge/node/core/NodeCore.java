@@ -13,6 +13,7 @@ import io.selvedge.model.RecordType;
 import io.selvedge.model.Report;
 import io.selvedge.model.Slot;
 import io.selvedge.model.Subject;
+import io.selvedge.paths.Health;
 import io.selvedge.paths.Reachability;
 import io.selvedge.plan.HostNetwork;
 import io.selvedge.plan.OverTcp;
@@ -170,6 +171,7 @@ public final class NodeCore {
             return; // Nothing is known: what stands is closed, and stays.
         }
         view = believed;
+        note(chronicle.heardIn(believed.epoch()));
         plan(believed);
         effects.add(new NodeEffect.Believe(believed));
         serve();
@@ -253,7 +255,12 @@ public final class NodeCore {
         if (!reachability.sightings().isEmpty()) {
             effects.add(new NodeEffect.Sight(reachability.sightings()));
         }
-        note(chronicle.seen(seen.plan(), seen.observed(), seen.paths()));
+        note(chronicle.seen(seen.plan(), seen.observed(), seen.paths(), this::isDead));
+    }
+
+    private boolean isDead(Subject peer) {
+        return probed.get(peer) instanceof LinkStates.Probed(var health, _)
+                && health == Health.DEAD;
     }
 
     private void note(List<Report> reports) {

@@ -123,13 +123,7 @@ class AuditIT {
         assertThat(selvedge("authority", "export", "--config", config, backup))
                 .contains("read again and whole");
         var before = fabric.operations();
-        fabric.lab().process("cloud1").kill();
-        var journal = fabric.lab().files().resolve("nodes/cloud1/authority/journal");
-        try (var files = Files.list(journal)) {
-            for (var file : files.toList()) {
-                Files.delete(file);
-            }
-        }
+        loseJournal();
         assertThat(selvedge("authority", "import", "--config", config, backup))
                 .contains("the authority goes on above what the fabric holds");
         fabric.lab().process("cloud1").start();
@@ -162,6 +156,43 @@ class AuditIT {
         var body = body("convergence " + change);
         assertThat(String.valueOf(body.get("change"))).contains("nodes=5, carrying=5");
         fabric.figure("a change, by site: " + body.get("sites"));
+    }
+
+    @Test
+    @Order(5)
+    void aRebuiltAuthorityHearsOfTunnelsThatStoodAllAlong() throws Exception {
+        fabric.awaitCalm();
+        var node = fabric.lab().files().resolve("nodes/cloud1");
+
+        loseJournal();
+        selvedge(
+                "authority",
+                "rebuild",
+                "--config=" + node.resolve("node.conf"),
+                "--from=" + node.resolve("data"));
+        fabric.lab().process("cloud1").start();
+
+        assertThat(Await.until(LATER, () -> fates("edge1|edge2").contains("established"))).isTrue();
+    }
+
+    @Test
+    @Order(6)
+    void noRelayIsSaidToCarryToAnEdgeThatIsCutOff() {
+        var cut = Instant.now();
+        fabric.lab().cut(Cut.of("edge3", null));
+
+        assertThat(Await.until(LATER, () -> happenedSince("edge3|edge4", cut).contains("lost")))
+                .isTrue();
+    }
+
+    private static void loseJournal() throws IOException {
+        fabric.lab().process("cloud1").kill();
+        try (var files =
+                Files.list(fabric.lab().files().resolve("nodes/cloud1/authority/journal"))) {
+            for (var file : files.toList()) {
+                Files.delete(file);
+            }
+        }
     }
 
     /** The nodes that do not say how long it took them. */
