@@ -47,6 +47,11 @@ public record AuthorityFolders(
         return state.resolve("last-good-manifests");
     }
 
+    /** Who has yet to be seen carrying the last change. */
+    public Path awaited() {
+        return state.resolve("awaited");
+    }
+
     /** How far the Kubernetes cluster had come when all that it said counted. */
     Path clusterVersion() {
         return state.resolve("kubernetes-version");

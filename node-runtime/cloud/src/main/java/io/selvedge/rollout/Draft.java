@@ -116,8 +116,13 @@ public record Draft(
     public IntentReading.Loaded wanted() throws IOException {
         var errors = errors();
         if (!errors.isEmpty()) {
+            boolean byOthers = errors.stream().noneMatch(error -> change.touches(error.file()));
             throw new CommandException(
-                    ExitCode.REFUSED, "refused, and nothing was changed:" + lines(errors));
+                    ExitCode.REFUSED,
+                    "refused, and nothing was changed%s:%s"
+                            .formatted(
+                                    byOthers ? ", as other files would then be wrong" : "",
+                                    lines(errors)));
         }
         return switch (then) {
             case IntentReading.Unreadable(var reason) ->

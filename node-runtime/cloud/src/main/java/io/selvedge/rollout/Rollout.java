@@ -74,11 +74,15 @@ public final class Rollout {
         }
         var forecast = draft.forecast();
         var known = Set.copyOf(onlooker.status().texts("problems"));
+        var awaited = new Awaited(draft.place().folders().awaited(), wanted);
+        var concerned = awaited.with(forecast.concerned());
         draft.make();
         long deadline = System.nanoTime() + patience.toNanos();
         var problems = awaitAuthority(draft, wanted, known, deadline);
-        awaitNodes(forecast.concerned(), wanted, deadline);
-        int nodes = forecast.concerned().size();
+        concerned.removeAll(draft.place().registered().revoked());
+        awaitNodes(concerned, wanted, deadline);
+        awaited.done();
+        int nodes = concerned.size();
         return new Outcome(
                 wanted,
                 forecast.sums()

@@ -102,7 +102,7 @@ class RolloutTest {
         refused(
                 Draft.of(place, null, "node/edge1"),
                 ExitCode.REFUSED,
-                "communities.yaml:7:13: spec.members[0]: no Node is named edge1");
+                "as other files would then be wrong:\n  communities.yaml:7:13: spec.members[0]: no Node is named edge1");
         assertThat(demo.manifests().resolve("nodes.yaml")).hasContent(DemoPlace.text("nodes.yaml"));
     }
 
@@ -151,7 +151,7 @@ class RolloutTest {
     }
 
     @Test
-    void whoLagsBehindIsNamed() throws Exception {
+    void whoLagsBehindIsNamedAsOftenAsItIsTried() throws Exception {
         var draft =
                 apply(
                         DemoPlace.text("communities.yaml")
@@ -172,6 +172,13 @@ class RolloutTest {
                                 + wanted(draft));
         assertThat(Files.readString(demo.manifests().resolve("communities.yaml")))
                 .contains("[beijing.edge1, beijing.edge2]");
+
+        var again = Draft.of(place, folder.resolve("communities.yaml"), null);
+        assertThatThrownBy(() -> rollout(1).make(again)).hasMessageContaining("behind are edge1");
+
+        checks.add(all("carries"));
+        assertThat(rollout(10).make(again).says()).endsWith("all 4 nodes concerned carry it");
+        assertThat(rollout(10).make(again).says()).doesNotContain("concerned");
     }
 
     @Test
