@@ -95,6 +95,13 @@ class OperationsIT {
                             .doesNotContain("edge1, edge3");
                 });
 
+        attempt("edge2-a", "ping -c20 -i0.01 -W1 " + fabric.lab().podAddress("edge3-a"));
+        await().atMost(PATIENCE)
+                .untilAsserted(() ->
+                        assertThat(on("cloud1", "status"))
+                                .as("what its filter dropped")
+                                .containsPattern("edge2 +carries +\\d{2,} "));
+
         var config = "--config=" + files("edge1").resolve("node.conf");
         assertThat(selvedge("edge1", "swanctl", config, "--direct", "--", "--list-sas").out())
                 .contains("ESTABLISHED", "edge2")

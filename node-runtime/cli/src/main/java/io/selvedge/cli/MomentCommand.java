@@ -58,19 +58,19 @@ abstract class MomentCommand implements Callable<Integer> {
      * How nodes fare now, by their names, once they were asked; empty for a moment of the past, or
      * if it takes long.
      */
-    final CompletableFuture<Map<String, String>> health() {
+    final CompletableFuture<Map<String, Shown>> health() {
         return at == null && !output.isJson()
                 ? CompletableFuture.supplyAsync(this::checked)
                         .completeOnTimeout(Map.of(), PATIENCE_SECONDS, TimeUnit.SECONDS)
                 : CompletableFuture.completedFuture(Map.of());
     }
 
-    private Map<String, String> checked() {
-        var health = new HashMap<String, String>();
+    private Map<String, Shown> checked() {
+        var health = new HashMap<String, Shown>();
         try {
             new Shown(authority.ask("checks", new LinkedHashMap<>()))
                     .objects("nodes")
-                    .forEach(node -> health.put(node.text("node"), node.text("health")));
+                    .forEach(node -> health.put(node.text("node"), node));
         } catch (IOException | CommandException nobody) {
             return Map.of();
         }

@@ -21,7 +21,7 @@ import picocli.CommandLine.Command;
 final class StatusCommand extends MomentCommand {
     private static final int SERVICES_MAX = 30;
 
-    private CompletableFuture<Map<String, String>> asked = new CompletableFuture<>();
+    private CompletableFuture<Map<String, Shown>> asked = new CompletableFuture<>();
 
     StatusCommand() {
         super("/v1/status", "nodes");
@@ -41,6 +41,7 @@ final class StatusCommand extends MomentCommand {
                 new Table(
                         "NODE",
                         "HEALTH",
+                        "DROPPED",
                         "ROLES",
                         "SITE",
                         "FABRIC",
@@ -49,9 +50,11 @@ final class StatusCommand extends MomentCommand {
                         "LAST SEEN",
                         "PROBLEM");
         for (var node : status.objects("nodes")) {
+            var check = health.getOrDefault(node.text("name"), new Shown(Map.of()));
             nodes.row(
                     node.text("name"),
-                    health.getOrDefault(node.text("name"), ""),
+                    check.text("health"),
+                    check.text("problem").isEmpty() ? check.text("dropped") : "",
                     node.list("roles"),
                     node.text("site").isEmpty() ? node.text("name") : node.text("site"),
                     node.text("fabricAddress"),
@@ -86,7 +89,8 @@ final class StatusCommand extends MomentCommand {
         }
         var problems = new StringBuilder();
         status.texts("problems").forEach(each -> problems.append("! %s\n".formatted(each)));
-        boolean well = health.values().stream().allMatch("carries"::equals);
+        boolean well =
+                health.values().stream().allMatch(check -> check.text("health").equals("carries"));
         var tables =
                 Stream.of(nodes, tunnels, communities, services)
                         .map(Table::filled)

@@ -115,7 +115,7 @@ class AuthorityCommandsTest {
         assertThat(out.toString())
                 .containsPattern("NODE +HEALTH ")
                 .containsPattern("edge1 +carries ")
-                .containsPattern("edge2 +degraded ")
+                .containsPattern("edge2 +degraded +4711 ")
                 .contains(
                         "! not every node says that all its tunnels carry; see why: selvedge doctor ");
         out.getBuffer().setLength(0);

@@ -70,7 +70,7 @@ public final class Story {
                     {"node":"edge1","current":true,"health":"carries","carrying":2,"tunnels":2,
                     "silent":[],"wrong":[],"weak":["edge3 is reached by the relay"],"problem":null},
                     {"node":"edge2","current":false,"health":"degraded","carrying":1,"tunnels":2,
-                    "silent":["edge3"],"wrong":["cni: no such folder"],"weak":[],"problem":null},
+                    "dropped":4711,"silent":["edge3"],"wrong":["cni: no such folder"],"weak":[],"problem":null},
                     {"node":"edge3","current":false,"health":"unknown","carrying":0,"tunnels":0,
                     "silent":[],"wrong":[],"weak":[],"problem":"edge3 does not answer"}],
                     "communities":{"line-1":["edge1","edge2"]}}}

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param current whether it holds what the asking node believes of it, and its machine does
  * @param carrying tunnels that packets pass, of all that there are
+ * @param dropped packets, by its filter, since the machine started
  * @param silent the peers that packets do not pass to, as far as their names fit into an answer
  * @param wrong a sentence each
  * @param weak what carries, and not as planned: a sentence each
@@ -32,6 +33,7 @@ record Checked(
         String health,
         int carrying,
         int tunnels,
+        long dropped,
         List<String> silent,
         List<String> wrong,
         List<String> weak,
@@ -49,7 +51,7 @@ record Checked(
     }
 
     static Checked silent(String node, String why) {
-        return new Checked(node, false, "unknown", 0, 0, List.of(), List.of(), List.of(), why);
+        return new Checked(node, false, "unknown", 0, 0, 0, List.of(), List.of(), List.of(), why);
     }
 
     /**
@@ -89,6 +91,7 @@ record Checked(
                 lower(board.health()),
                 peers.size() - silent.size(),
                 peers.size(),
+                board.dropped(),
                 fitting(silent),
                 wrong,
                 weak,
@@ -126,6 +129,7 @@ record Checked(
                 told.text("health"),
                 told.number("carrying"),
                 told.number("tunnels"),
+                told.count("dropped"),
                 told.texts("silent"),
                 told.texts("wrong"),
                 told.texts("weak"),
@@ -139,6 +143,7 @@ record Checked(
         fields.put("health", health);
         fields.put("carrying", carrying);
         fields.put("tunnels", tunnels);
+        fields.put("dropped", dropped);
         fields.put("silent", silent);
         fields.put("wrong", wrong);
         fields.put("weak", weak);

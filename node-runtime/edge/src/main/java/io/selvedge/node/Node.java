@@ -14,6 +14,7 @@ import io.selvedge.driver.ip.KernelMonitor;
 import io.selvedge.driver.ip.PodEcho;
 import io.selvedge.driver.ip.ProbeNamespace;
 import io.selvedge.driver.nft.BootFilterDriver;
+import io.selvedge.driver.nft.Drops;
 import io.selvedge.driver.nft.NftDriver;
 import io.selvedge.membership.Mailboxes;
 import io.selvedge.membership.Trimmed;
@@ -183,6 +184,7 @@ public final class Node implements Vitals, AutoCloseable {
             var _ = core.on(new NodeInput.Steered(uplinks.next()));
         }
         var fabric = system.apply(NodeGuardian.create(core, family));
+        board.watchDrops(Drops::total);
         var answers =
                 new NodeStatus(
                         identity.grant().name(),

@@ -45,6 +45,10 @@ record Told(Map<?, ?> fields) {
         return fields.get(name) instanceof Number number ? number.intValue() : 0;
     }
 
+    long count(String name) {
+        return fields.get(name) instanceof Number number ? Math.max(0, number.longValue()) : 0;
+    }
+
     /** Null when it is no number. */
     @Nullable Double real(String name) {
         return fields.get(name) instanceof Number number ? number.doubleValue() : null;

@@ -12,6 +12,7 @@ import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
+import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.List;
@@ -29,6 +30,7 @@ public final class Netlink implements AutoCloseable {
     private static final int NFT_GETTABLE = 10 << 8 | 1;
     private static final int NFT_GETCHAIN = 10 << 8 | 4;
     private static final int NFT_GETGEN = 10 << 8 | 16;
+    private static final int NFT_GETOBJ = 10 << 8 | 19;
 
     private static final int AF_NETLINK = 16;
     private static final int SOCK_RAW = 3;
@@ -188,6 +190,18 @@ public final class Netlink implements AutoCloseable {
                         .message(NFT_GETCHAIN, NetlinkRequest.ACK, family, 0)
                         .text(1, table)
                         .text(3, chain));
+    }
+
+    /** What the named counters of a table have counted together; it must have no other objects. */
+    public long packets(int family, String table) throws IOException {
+        var packets = new long[1];
+        ask(
+                new NetlinkRequest()
+                        .message(NFT_GETOBJ, NetlinkRequest.DUMP, family, 0)
+                        .text(1, table),
+                counter ->
+                        packets[0] += new BigInteger(1, counter.get(4).get(2).bytes()).longValue());
+        return packets[0];
     }
 
     private boolean has(NetlinkRequest question) throws IOException {

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
+import io.selvedge.driver.netlink.Netlink;
 import java.io.IOException;
 import java.util.Map;
 
@@ -10,6 +11,18 @@ import java.util.Map;
 public interface Drops {
     /** By the name of its counter, which says why. */
     Map<String, Count> read() throws IOException;
+
+    /**
+     * All packets, in the network namespace of this process, without starting another; 0 when the
+     * kernel does not tell.
+     */
+    static long total() {
+        try (var netlink = new Netlink(0)) {
+            return netlink.packets(/* family= */ 1, "selvedge");
+        } catch (IOException untold) {
+            return 0;
+        }
+    }
 
     /** Because its ends may not talk to each other, by who they were; the first so many pairs. */
     default Map<Strangers, Count> strangers() throws IOException {

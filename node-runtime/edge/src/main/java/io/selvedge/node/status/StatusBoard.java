@@ -25,6 +25,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -124,6 +125,7 @@ public final class StatusBoard {
     private final Heartbeats heartbeats = new Heartbeats(System::nanoTime);
     private final ChangeTimes changes = new ChangeTimes(() -> health() == Health.CARRIES);
     private final Arrivals arrivals = new Arrivals();
+    private volatile LongSupplier dropped = () -> 0;
     private final ConcurrentSkipListMap<String, Supplier<Backlog>> queues =
             new ConcurrentSkipListMap<>();
     private volatile Reports reports = new Reports(null, null);
@@ -209,6 +211,15 @@ public final class StatusBoard {
      */
     public void watch(String queue, Supplier<Backlog> backlog) {
         queues.put(queue, backlog);
+    }
+
+    /** Names who counts the packets that the filter has dropped. */
+    public void watchDrops(LongSupplier packets) {
+        dropped = packets;
+    }
+
+    public long dropped() {
+        return dropped.getAsLong();
     }
 
     /** How full each queue is. */
