@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.command.CommandException;
 import io.selvedge.command.ExitCode;
 import io.selvedge.command.OutputOption;
 import io.selvedge.command.Table;
@@ -43,6 +44,12 @@ final class DiffCommand implements Callable<Integer> {
     private @Nullable Path path;
 
     @Option(
+            names = {"-f", "--file"},
+            paramLabel = "PATH",
+            description = "The same, as apply has it.")
+    private @Nullable Path file;
+
+    @Option(
             names = "--delete",
             paramLabel = "NAME",
             description = "What would be deleted: a file, or one object as KIND/NAME.")
@@ -52,7 +59,11 @@ final class DiffCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        var draft = Draft.of(manifests.place(), path, delete);
+        if (path != null && file != null) {
+            throw new CommandException(
+                    ExitCode.USAGE, "name one file or folder, with -f or without");
+        }
+        var draft = Draft.of(manifests.place(), path == null ? file : path, delete);
         var forecast = draft.forecast();
         var notes = draft.notes().stream().map("! %s\n"::formatted).collect(Collectors.joining());
         output.print(

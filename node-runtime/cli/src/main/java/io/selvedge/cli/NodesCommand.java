@@ -70,7 +70,9 @@ final class NodesCommand implements Callable<Integer> {
                     node.roles().stream().map(Role::toString).collect(Collectors.joining(",")),
                     node.site(),
                     Objects.toString(node.fabricAddress(), ""),
-                    end(node.certificateUntil()),
+                    node.certificateUntil() == null && node.recordKey() != null
+                            ? "no copy here"
+                            : end(node.certificateUntil()),
                     brief(Objects.toString(node.recordKey(), "")),
                     brief(Objects.toString(node.ikeFingerprint(), "")));
         }

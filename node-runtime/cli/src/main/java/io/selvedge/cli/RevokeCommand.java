@@ -96,7 +96,9 @@ final class RevokeCommand implements Callable<Integer> {
         next.add(
                 "the same machine, or another, may join as %s with new keys: selvedge invite %s"
                         .formatted(node.name(), node.name()));
-        next.add("to be rid of it altogether, take its Node out of the manifests");
+        next.add(
+                "to be rid of it altogether, take it out of its Communities, then: selvedge delete node/"
+                        + node.name());
         return next;
     }
 }

@@ -77,7 +77,7 @@ record OtherNodes(StatusBoard board, Others way) {
                                 why.getCause() instanceof IllegalStateException unasked
                                         ? "cannot be asked: " + unasked.getMessage()
                                         : carries
-                                                ? "does not answer, while packets to its pods pass: it is busy, or its JVM does not run"
+                                                ? "does not answer, though its pods did when last probed: it is busy, was cut off just now, or its JVM does not run"
                                                 : "does not answer: it is off, busy, or cut off from here"));
     }
 }
