@@ -195,8 +195,8 @@ spec:
                         minLength: 1
                         maxLength: 253
                         x-kubernetes-validations:
-                        - rule: isIP(self) || !self.contains(':')
-                          message: write an address or a host name without a port; a NAT before it has to bring UDP 500 and 4500
+                        - rule: isIP(self) || !self.contains(':') || self.matches('^([^:]+|[[].+]):[0-9]{1,5}$')
+                          message: write an address or a host name and perhaps a port, as 203.0.113.2:4501 or [2001:db8::2]:4501
                           reason: FieldValueInvalid
           status:
             type: object

@@ -102,6 +102,7 @@ public record Intent(
      * @param blocks in which Calico has its pods, whatever {@code podCidrs} say; not ours to give
      *     out
      * @param access null for {@link CloudAccess#PODS}, as journals and digests always had it
+     * @param publicPort as {@link Payload.NodeGrant#publicPort}
      */
     public record NodeIntent(
             String name,
@@ -113,7 +114,8 @@ public record Intent(
             SortedSet<Cidr> podCidrs,
             List<IpAddress> publicAddresses,
             SortedSet<Cidr> blocks,
-            @Nullable CloudAccess access) {
+            @Nullable CloudAccess access,
+            int publicPort) {
         /** One whose pods Selvedge attaches. */
         public NodeIntent(
                 String name,
@@ -134,7 +136,8 @@ public record Intent(
                     podCidrs,
                     publicAddresses,
                     new TreeSet<>(),
-                    null);
+                    null,
+                    0);
         }
 
         public NodeIntent {

@@ -12,6 +12,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** What a record says. Every case is immutable, and its collections are sorted. */
 public sealed interface Payload
@@ -138,6 +139,8 @@ public sealed interface Payload
      *     that sites without a common Community still hear each other; their grants name this node
      * @param possession the proof that the holder of both keys lets the writer grant them; empty
      *     without one
+     * @param publicPort the UDP port of its public addresses that leads to its port 4500; 0 for
+     *     IKE's own
      */
     record NodeGrant(
             String name,
@@ -153,7 +156,8 @@ public sealed interface Payload
             RecordKey recordKey,
             IkeKey ikeKey,
             Bytes possession,
-            CloudAccess access)
+            CloudAccess access,
+            int publicPort)
             implements Payload {
         public static final int POSSESSION_SIZE_MAX = 256;
 
@@ -193,7 +197,8 @@ public sealed interface Payload
                     recordKey,
                     ikeKey,
                     Bytes.EMPTY,
-                    CloudAccess.PODS);
+                    CloudAccess.PODS,
+                    0);
         }
 
         public boolean isEdge() {
@@ -277,17 +282,29 @@ public sealed interface Payload
         }
     }
 
-    /** A record key that nobody may trust again. Absorbing: it never expires, nothing undoes it. */
-    record Revocation(RecordKey revoked, String reason) implements Payload {
+    /**
+     * A record key that nobody may trust again. Absorbing: it never expires, nothing undoes it.
+     *
+     * @param holder null unless a node ended with it
+     */
+    record Revocation(RecordKey revoked, String reason, @Nullable Holder holder)
+            implements Payload {
         private static final Pattern OF_NODE =
                 Pattern.compile("node ([^\\s/]+) is no longer wanted");
 
+        /** Who had the key, and the address that is never another's. */
+        public record Holder(Subject node, IpAddress fabricAddress) {}
+
+        public Revocation(RecordKey revoked, String reason) {
+            this(revoked, reason, null);
+        }
+
         /**
-         * Of a node that ends. Its grant dies, so this is what is left of its name for an authority
-         * that lost all it knew.
+         * Of a node that ends. Its grant dies, so this is what is left of its name and address for
+         * an authority that lost all it knew.
          */
-        public static Revocation ofNode(RecordKey key, String name) {
-            return new Revocation(key, "node %s is no longer wanted".formatted(name));
+        public static Revocation ofNode(RecordKey key, String name, @Nullable Holder holder) {
+            return new Revocation(key, "node %s is no longer wanted".formatted(name), holder);
         }
 
         /** The name of the node that ended, if one did. */

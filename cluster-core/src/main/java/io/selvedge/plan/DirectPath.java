@@ -18,9 +18,6 @@ import org.jspecify.annotations.Nullable;
  * @param addresses underlay addresses of the other end, in order of preference
  */
 record DirectPath(Via via, Subject initiator, List<IpAddress> addresses, int port, Reason reason) {
-    private DirectPath(Via via, Subject initiator, List<IpAddress> addresses, Reason reason) {
-        this(via, initiator, addresses, IpsecResource.Connection.IKE_PORT, reason);
-    }
 
     /**
      * Through two NATs (N5); null unless both know their mappings, and one of these holds for
@@ -68,12 +65,9 @@ record DirectPath(Via via, Subject initiator, List<IpAddress> addresses, int por
         var toHigh = reachable(high);
         if (toHigh != null) {
             var why = toLow == null ? behindNat(low) : low.says().name() + " initiates";
-            return new DirectPath(Via.DIRECT, low.node(), toHigh.says(), toHigh.because(why));
+            return toHigh.from(low, why);
         }
-        return toLow == null
-                ? null
-                : new DirectPath(
-                        Via.DIRECT, high.node(), toLow.says(), toLow.because(behindNat(high)));
+        return toLow == null ? null : toLow.from(high, behindNat(high));
     }
 
     /** Both ends give the same reason, so it names them. */
@@ -90,14 +84,27 @@ record DirectPath(Via via, Subject initiator, List<IpAddress> addresses, int por
                 new Reason(
                         "both on the LAN of site " + high.says().site(),
                         List.of(high.grant().record(), endpoint.record()));
-        return new DirectPath(Via.LAN, low.node(), endpoint.payload().addresses(), reason);
+        return new DirectPath(
+                Via.LAN,
+                low.node(),
+                endpoint.payload().addresses(),
+                IpsecResource.Connection.IKE_PORT,
+                reason);
     }
 
     /** Addresses by which anybody reaches a node, and the records that say so. */
-    private record Reachable(String name, List<IpAddress> says, List<String> records) {
-        Reason because(String why) {
+    private record Reachable(String name, List<IpAddress> says, int port, List<String> records) {
+        DirectPath from(TunnelEnd initiator, String why) {
             var at = says.stream().map(IpAddress::toString).collect(Collectors.joining(", "));
-            return new Reason("%s is reachable at %s; %s".formatted(name, at, why), records);
+            var rule =
+                    "%s is reachable at %s%s; %s"
+                            .formatted(name, at, port == 0 ? "" : " port " + port, why);
+            return new DirectPath(
+                    Via.DIRECT,
+                    initiator.node(),
+                    says,
+                    port == 0 ? IpsecResource.Connection.IKE_PORT : port,
+                    new Reason(rule, records));
         }
     }
 
@@ -105,12 +112,15 @@ record DirectPath(Via via, Subject initiator, List<IpAddress> addresses, int por
         var addresses = new ArrayList<>(end.says().publicAddresses());
         var records = new ArrayList<String>(List.of(end.grant().record()));
         var seen = end.observation();
-        if (seen != null && !seen.payload().behindNat()) {
+        int port = addresses.isEmpty() ? 0 : end.says().publicPort();
+        if (port == 0 && seen != null && !seen.payload().behindNat()) {
             if (!addresses.contains(seen.payload().address())) {
                 addresses.add(seen.payload().address());
             }
             records.add(seen.record());
         }
-        return addresses.isEmpty() ? null : new Reachable(end.says().name(), addresses, records);
+        return addresses.isEmpty()
+                ? null
+                : new Reachable(end.says().name(), addresses, port, records);
     }
 }

@@ -138,7 +138,8 @@ public final class StandingPlan {
                         says.recordKey(),
                         says.ikeKey(),
                         says.possession(),
-                        says.access()),
+                        says.access(),
+                        says.publicPort()),
                 believed.record());
     }
 

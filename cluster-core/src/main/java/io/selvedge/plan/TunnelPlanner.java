@@ -52,10 +52,9 @@ record TunnelPlanner(Believed<FabricSettings> settings, NodeDefaults defaults) {
         var wide =
                 Selectors.meeting(
                         isConnector(here) ? all : local, isConnector(there) ? all : remote);
-        int port =
-                fabric.ports().udp() == 0 || !initiator
-                        ? Connection.IKE_PORT
-                        : fabric.ports().udp();
+        int named =
+                there.says().publicPort() == 0 ? fabric.ports().udp() : there.says().publicPort();
+        int port = named == 0 || !initiator ? Connection.IKE_PORT : named;
         var assigned =
                 fabric.ports().workers() && !mesh
                         ? new Detours.Assigned(

@@ -199,6 +199,7 @@ final class PayloadCodec {
                 .setRecordKey(WireFields.string(grant.recordKey().bytes()))
                 .setIkeKey(WireFields.string(grant.ikeKey().spki()))
                 .setPossession(WireFields.string(grant.possession()))
+                .setPublicPort(grant.publicPort())
                 .setCloudDenied(grant.access().denied())
                 .addAllNodeAddresses(WireFields.addresses(List.copyOf(grant.access().addresses())))
                 .build();
@@ -225,7 +226,8 @@ final class PayloadCodec {
                         WireFields.set(
                                 "grant.node_addresses",
                                 proto.getNodeAddressesList(),
-                                WireFields::address)));
+                                WireFields::address)),
+                WireFields.number("grant.public_port", proto.getPublicPort(), 0, 65_535));
     }
 
     private static Bytes possession(NodeGrantProto proto) throws MalformedRecord {

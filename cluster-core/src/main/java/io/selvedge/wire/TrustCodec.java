@@ -20,16 +20,26 @@ final class TrustCodec {
     private TrustCodec() {}
 
     static RevocationProto revocation(Payload.Revocation revocation) {
-        return RevocationProto.newBuilder()
-                .setRevoked(WireFields.string(revocation.revoked().bytes()))
-                .setReason(revocation.reason())
-                .build();
+        var proto =
+                RevocationProto.newBuilder()
+                        .setRevoked(WireFields.string(revocation.revoked().bytes()))
+                        .setReason(revocation.reason());
+        if (revocation.holder() instanceof Payload.Revocation.Holder(var node, var address)) {
+            proto.setNode(node.toString()).setFabricAddress(WireFields.string(address.bytes()));
+        }
+        return proto.build();
     }
 
     static Payload revocation(RevocationProto proto) throws MalformedRecord {
         return new Payload.Revocation(
                 new RecordKey(WireFields.bytes("revocation.revoked", proto.getRevoked(), 32)),
-                WireFields.text("revocation.reason", proto.getReason()));
+                WireFields.text("revocation.reason", proto.getReason()),
+                proto.getNode().isEmpty()
+                        ? null
+                        : new Payload.Revocation.Holder(
+                                WireFields.subject("revocation.node", proto.getNode()),
+                                WireFields.address(
+                                        "revocation.fabric_address", proto.getFabricAddress())));
     }
 
     static TrustBundleProto bundle(Payload.TrustBundle bundle) {

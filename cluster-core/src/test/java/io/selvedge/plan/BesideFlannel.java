@@ -114,7 +114,8 @@ public final class BesideFlannel {
                         Fabrics.key(256 + number),
                         Fabrics.ikeKey(number),
                         Bytes.EMPTY,
-                        new CloudAccess(denied, new TreeSet<>())),
+                        new CloudAccess(denied, new TreeSet<>()),
+                        0),
                 version);
     }
 }

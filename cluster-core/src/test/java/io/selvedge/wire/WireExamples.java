@@ -185,7 +185,8 @@ final class WireExamples {
                 RecordKey.ofHex("11".repeat(32)),
                 IkeKey.ofHex("22".repeat(91)),
                 possession,
-                CloudAccess.PODS);
+                CloudAccess.PODS,
+                0);
     }
 
     private static Payload community() {

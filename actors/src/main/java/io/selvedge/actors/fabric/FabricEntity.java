@@ -38,6 +38,7 @@ import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.fabric.record.Signer;
 import io.selvedge.fabric.record.Statement;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.Revocation;
 import java.util.List;
@@ -174,9 +175,12 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
         if (!(step.state() instanceof Founded founded)) {
             return;
         }
-        if (said.payload() instanceof Revocation(var key, _)) {
+        if (said.payload() instanceof Revocation(var key, _, var holder)) {
             if (!founded.holdings().recordKeys().containsKey(key)) {
                 step.happen(new KeySpent(key));
+            }
+            if (holder != null) {
+                takeBack(step, founded.holdings(), holder.node().uid(), holder.fabricAddress());
             }
         } else if (founded.published().lacks(record)) {
             step.happen(new Recovered(record));
@@ -213,12 +217,7 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
         if (!founded.members().containsKey(lost.name()) && !isUidOf(founded.members(), uid)) {
             step.happen(new NodeAdmitted(lost.name(), uid, founded.revision()));
         }
-        var address = lost.had().fabricAddress();
-        if (!holdings.addresses().containsKey(uid)
-                && !holdings.given().containsKey(address)
-                && holdings.fabricCidr().contains(address)) {
-            step.happen(new AddressGiven(uid, address));
-        }
+        takeBack(step, holdings, uid, lost.had().fabricAddress());
         for (var pods : Allocations.widest(lost.had().podCidrs())) {
             if (holdings.sharers(pods).isEmpty() && isOfPool(founded, pods)) {
                 step.happen(new PodsGiven(uid, pods));
@@ -227,6 +226,18 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
         if (!holdings.recordKeys().containsKey(lost.keys().recordKey())
                 && !holdings.ikeKeys().containsKey(lost.keys().ikeKey())) {
             step.happen(new KeysClaimed(uid, lost.keys()));
+        }
+    }
+
+    private static void takeBack(
+            Step<FabricEvent, FabricState> step,
+            Allocations holdings,
+            String uid,
+            IpAddress address) {
+        if (!holdings.addresses().containsKey(uid)
+                && !holdings.given().containsKey(address)
+                && holdings.fabricCidr().contains(address)) {
+            step.happen(new AddressGiven(uid, address));
         }
     }
 

@@ -309,13 +309,15 @@ public sealed interface Declaration {
      * A connector, as a Fabric names it.
      *
      * @param publicHosts names of more addresses
+     * @param publicPort of them all; 0 for that of the Fabric
      */
     record Connector(
             Located<String> node,
             List<IpAddress> publicAddresses,
-            List<Located<String>> publicHosts) {
+            List<Located<String>> publicHosts,
+            int publicPort) {
         Object content() {
-            return List.of(node.value(), publicAddresses, values(publicHosts));
+            return List.of(node.value(), publicAddresses, values(publicHosts), publicPort);
         }
     }
 

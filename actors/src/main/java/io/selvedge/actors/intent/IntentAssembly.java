@@ -241,7 +241,8 @@ public final class IntentAssembly {
                     intent(
                             node,
                             cloud,
-                            fabric.cni() == Cni.CALICO ? new TreeSet<>() : calico.of(node)));
+                            fabric.cni() == Cni.CALICO ? new TreeSet<>() : calico.of(node),
+                            publicPort(fabric, node.node())));
         }
         var communities = new TreeMap<String, CommunityIntent>();
         for (var community : objects.all(OfCommunity.class)) {
@@ -303,7 +304,17 @@ public final class IntentAssembly {
         return services;
     }
 
-    private NodeIntent intent(OfNode declared, CloudAssembly cloud, SortedSet<Cidr> blocks) {
+    /** A connector is reached as the Fabric says, whatever its Node does. */
+    private static int publicPort(OfFabric fabric, NodeIntent node) {
+        return fabric.connectors().stream()
+                .filter(connector -> connector.node().value().equals(node.name()))
+                .mapToInt(Connector::publicPort)
+                .findFirst()
+                .orElse(node.publicPort());
+    }
+
+    private NodeIntent intent(
+            OfNode declared, CloudAssembly cloud, SortedSet<Cidr> blocks, int publicPort) {
         sayUnresolved(declared.publicHosts());
         var node = declared.node();
         return new NodeIntent(
@@ -316,7 +327,8 @@ public final class IntentAssembly {
                 cloud.podCidrs(declared),
                 addresses(node.publicAddresses(), declared.publicHosts()),
                 blocks,
-                cloud.access(declared));
+                cloud.access(declared),
+                publicPort);
     }
 
     private SortedSet<String> members(

@@ -17,4 +17,7 @@ interface NodeIntentNames {
 
     @JsonInclude(JsonInclude.Include.NON_NULL)
     CloudAccess access();
+
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT)
+    int publicPort();
 }

@@ -41,7 +41,8 @@ final class GrantPublisher {
             case Wanted wanted -> grant(wanted, edition, step);
             case Removed _ -> {
                 if (published.payload(RecordType.NODE_GRANT, node) instanceof NodeGrant last) {
-                    edition.revoke(Revocation.ofNode(last.recordKey(), last.name()));
+                    var holder = new Revocation.Holder(node, last.fabricAddress());
+                    edition.revoke(Revocation.ofNode(last.recordKey(), last.name(), holder));
                 }
             }
         }
@@ -138,6 +139,7 @@ final class GrantPublisher {
                 keys.recordKey(),
                 keys.ikeKey(),
                 possession,
-                node.cloudAccess());
+                node.cloudAccess(),
+                node.publicPort());
     }
 }

@@ -153,7 +153,7 @@ public final class AuthorityDraft {
         if (publication > 0) {
             publications.merge(said.scope(), publication, Math::max);
         }
-        if (payload instanceof Revocation(var key, _)) {
+        if (payload instanceof Revocation(var key, _, _)) {
             revoked.add(key);
         }
     }

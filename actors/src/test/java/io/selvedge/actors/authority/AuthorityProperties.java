@@ -72,7 +72,7 @@ class AuthorityProperties {
         for (var event : history(new Random(seed))) {
             if (event instanceof Published published) {
                 switch (published.payload()) {
-                    case Revocation(var key, _) -> assertThat(revoked.add(key)).isTrue();
+                    case Revocation(var key, _, _) -> assertThat(revoked.add(key)).isTrue();
                     case NodeGrant grant -> assertThat(revoked).doesNotContain(grant.recordKey());
                     default -> {}
                 }

@@ -52,7 +52,7 @@ public sealed interface AuthorityState {
         public SortedSet<RecordKey> revoked() {
             var keys = new TreeSet<RecordKey>();
             for (var payload : published.values()) {
-                if (payload instanceof Revocation(var key, _)) {
+                if (payload instanceof Revocation(var key, _, _)) {
                     keys.add(key);
                 }
             }

@@ -92,7 +92,10 @@ class BackupProperties {
         assertThat(revoked(after)).isEqualTo(revoked(before));
     }
 
-    /** The journal ends anywhere, also between two steps of one wish. */
+    /**
+     * The journal ends anywhere, also between two steps of one wish; nodes may have dropped the
+     * grants of revoked keys.
+     */
     @Property(tries = TRIES)
     void anAuthorityLostAtAnyMomentGivesNothingTwice(@ForAll long seed) {
         var random = new Random(seed);
@@ -103,7 +106,14 @@ class BackupProperties {
                         0, first(history) + random.nextInt(history.size() - first(history)) + 1);
         var held = Rehearsal.records(lived);
 
-        var rebuilt = RebuiltJournal.of("beijing", AUTHORITY, AUTHORITY, held);
+        var kept = new ArrayList<>(newest(held));
+        if (random.nextBoolean()) {
+            var view = view(held);
+            kept.removeIf(record ->
+                    record.statement().orElseThrow().payload() instanceof NodeGrant grant
+                            && view.isRevoked(grant.recordKey()));
+        }
+        var rebuilt = RebuiltJournal.of("beijing", AUTHORITY, AUTHORITY, kept);
         life.rehearsal.restore(rebuilt.history());
         life.rehearsal.fulfil(Pools.in(Wishes.draw(random).wish(), random), faults(random));
         life.rehearsal.fulfil(Pools.in(Wishes.draw(random).wish(), random), faults(random));

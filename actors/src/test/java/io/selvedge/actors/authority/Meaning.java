@@ -28,7 +28,7 @@ record Meaning(
         var revoked = new TreeSet<RecordKey>();
         for (var statement : all) {
             held.merge(statement.header().slot(), statement, Meaning::newer);
-            if (statement.payload() instanceof Revocation(var key, _)) {
+            if (statement.payload() instanceof Revocation(var key, _, _)) {
                 revoked.add(key);
             }
         }

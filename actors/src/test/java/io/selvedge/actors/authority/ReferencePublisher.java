@@ -202,7 +202,8 @@ final class ReferencePublisher {
                 keys.recordKey(),
                 keys.ikeKey(),
                 keys.possession(),
-                CloudAccess.PODS);
+                CloudAccess.PODS,
+                0);
     }
 
     private Map<String, SortedSet<String>> communitiesByNode() {

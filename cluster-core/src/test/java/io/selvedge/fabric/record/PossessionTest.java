@@ -104,7 +104,8 @@ class PossessionTest {
                         edge.key(),
                         ike.ikeKey(),
                         possession,
-                        CloudAccess.PODS);
+                        CloudAccess.PODS,
+                        0);
         return by.sign(node(2), Statements.scope(2), new Version(1, 1), grant);
     }
 
@@ -123,6 +124,7 @@ class PossessionTest {
                 like.recordKey(),
                 like.ikeKey(),
                 possession,
-                CloudAccess.PODS);
+                CloudAccess.PODS,
+                0);
     }
 }

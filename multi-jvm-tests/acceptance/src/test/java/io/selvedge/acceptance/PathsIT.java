@@ -243,17 +243,14 @@ class PathsIT {
     @Test
     @Order(6)
     void n4_connectorsAreReachedAtAnotherPort(@TempDir Path folder) throws IOException {
-        for (var box : List.of("box-cloud1", "box-cloud2")) {
-            fabric.run(
-                    box,
-                    "nft",
-                    "table ip door { chain in { type nat hook prerouting priority dstnat; iifname wan udp dport 4567 dnat to :4500; }; }");
-        }
+        forward("box-cloud1", 4567, "10.99.1.2");
+        forward("box-cloud2", 4568, "10.99.2.2");
         fabric.lab()
                 .applyManifests(
                         Files.writeString(
                                 folder.resolve("fabric.yaml"),
                                 Files.readString(EXAMPLE.resolve("fabric.yaml"))
+                                                .replace("10.99.2.2", "'10.99.2.2:4568'")
                                         + "  connectorPort: 4567\n"));
 
         until(
@@ -262,7 +259,7 @@ class PathsIT {
                     var all = associations("edge1", "charon");
 
                     return all.contains("10.99.1.2[4567]")
-                            && all.contains("10.99.2.2[4567]")
+                            && all.contains("10.99.2.2[4568]")
                             && !all.contains("[4500]");
                 });
         awaitCalm();
@@ -313,6 +310,35 @@ class PathsIT {
         assertThat(Exec.must(List.of("grep", "-rh", "", flights), ""))
                 .containsPattern("edge1   terminate: .*silent, while another connector answers")
                 .contains("packets: ");
+    }
+
+    @Test
+    @Order(9)
+    void anEdgeIsReachedAtThePortOfItsPublicAddress(@TempDir Path folder) throws IOException {
+        forward("box-office", 4569, "192.168.3.13");
+        var outside =
+                fabric.run("box-office", "ip", "-4", "-o", "address", "show", "wan")
+                        .replaceAll("(?s).* inet ([0-9.]+).*", "$1");
+        var nodes =
+                Files.readString(EXAMPLE.resolve("nodes.yaml"))
+                        .replace(
+                                "name: edge3",
+                                "name: edge3\n  annotations: { fabedge.io/node-public-addresses: '%s:4569' }"
+                                        .formatted(outside));
+
+        fabric.lab().applyManifests(Files.writeString(folder.resolve("nodes.yaml"), nodes));
+
+        awaitDirect(List.of("1-3"));
+        assertThat(associations("edge1", "direct")).contains(outside + "[4569]");
+        assertThat(ping("edge1", "edge3")).contains(DIRECT);
+    }
+
+    private void forward(String box, int port, String to) {
+        fabric.run(
+                box,
+                "nft",
+                "table ip door { chain in { type nat hook prerouting priority dstnat; iifname wan udp dport %d dnat to %s:4500; }; }"
+                        .formatted(port, to));
     }
 
     /** Has the carrier's NAT take another port, and waits for the holes by that one. */

@@ -256,7 +256,7 @@ class CustomResourcesIT {
                 "[10.96.0.0/16]            | [10.244.8.0/24]          | clusterCIDRs and serviceCIDRs overlap",
                 "cidr: 10.244.128.0/17     | cidr: 10.245.0.0/17      | a pool lies outside",
                 "maskSize: 24              | maskSize: 17             | longer than that of the pool",
-                "connector.example.com     | `gate.example.com:4500`  | without a port",
+                "connector.example.com     | `udp://example.com`      | perhaps a port",
                 "name: beijing             | name: bei.jing           | without dots",
                 "connectors: [{ node: cloud1, publicAddresses: [203.0.113.9, connector.example.com] }] | connectors: [] | at least 1",
             })

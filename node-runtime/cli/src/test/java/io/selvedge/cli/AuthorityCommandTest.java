@@ -110,7 +110,7 @@ class AuthorityCommandTest {
                                 new Subject(CLUSTER, "key:" + key.hex()),
                                 new Scope.Fabric(),
                                 new Version(1, 1_000),
-                                Revocation.ofNode(key, "edge3")));
+                                Revocation.ofNode(key, "edge3", null)));
         store("connector-later", held);
 
         rebuild("first", "connector-later");

@@ -219,7 +219,7 @@ public record NodeEnrolment(AuthorityFolder authority, Path manifests, Decisions
         return !grants(published).containsKey(key)
                 || published.stream()
                         .anyMatch(record ->
-                                payload(record) instanceof Revocation(var revoked, _)
+                                payload(record) instanceof Revocation(var revoked, _, _)
                                         && revoked.equals(key));
     }
 

@@ -19,14 +19,12 @@ import io.selvedge.actors.intent.Located;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudAccess;
 import io.selvedge.model.CloudNetwork.Cni;
-import io.selvedge.model.IpAddress;
 import io.selvedge.model.Role;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 import org.snakeyaml.engine.v2.api.Dump;
 import org.snakeyaml.engine.v2.api.DumpSettings;
 import org.snakeyaml.engine.v2.common.FlowStyle;
@@ -157,7 +155,12 @@ public final class ManifestWriter {
                 annotations,
                 NodeManifest.PUBLIC_ADDRESSES,
                 String.join(
-                        ",", addresses(declared.node().publicAddresses(), declared.publicHosts())));
+                        ",",
+                        new PublicAddresses(
+                                        declared.node().publicAddresses(),
+                                        declared.publicHosts(),
+                                        declared.node().publicPort())
+                                .texts()));
         if (declared.marks().subnets()) {
             annotations.put(NodeManifest.SUBNETS, String.join(",", texts(declared.podCidrs())));
         }
@@ -221,7 +224,12 @@ public final class ManifestWriter {
         var fields = new TreeMap<String, Object>();
         fields.put("node", connector.node().value());
         fields.put(
-                "publicAddresses", addresses(connector.publicAddresses(), connector.publicHosts()));
+                "publicAddresses",
+                new PublicAddresses(
+                                connector.publicAddresses(),
+                                connector.publicHosts(),
+                                connector.publicPort())
+                        .texts());
         return fields;
     }
 
@@ -229,11 +237,6 @@ public final class ManifestWriter {
             String apiVersion, String kind, Map<String, ?> metadata, Map<String, ?> spec) {
         return new TreeMap<>(
                 Map.of("apiVersion", apiVersion, "kind", kind, "metadata", metadata, "spec", spec));
-    }
-
-    private static List<String> addresses(List<IpAddress> written, List<Located<String>> hosts) {
-        return Stream.concat(written.stream().map(IpAddress::toString), texts(hosts).stream())
-                .toList();
     }
 
     private static List<String> texts(Collection<? extends Located<?>> located) {

@@ -87,7 +87,8 @@ public final class NodeManifest {
                         new TreeSet<>(),
                         new CloudAccess(
                                 isDenied(labels.get(CloudAccess.LABEL)),
-                                new TreeSet<>(internalAddresses(document.find("status")))));
+                                new TreeSet<>(internalAddresses(document.find("status")))),
+                        publicAddresses.port());
         var tunnels =
                 Stream.of(VXLAN, IPIP, VXLAN_V6)
                         .flatMap(key -> Stream.ofNullable(annotations.get(key)))

@@ -228,12 +228,13 @@ final class OwnManifests {
         }
         var addresses = PublicAddresses.of(texts, leftOut);
         if (addresses.isEmpty()) {
-            throw list.fault("has none that serves", "name at least one, without a port");
+            throw list.fault("has none that serves", "name at least one");
         }
         return new Connector(
                 new Located<>(Literals.name(node), node.place()),
                 addresses.addresses(),
-                addresses.hosts());
+                addresses.hosts(),
+                addresses.port());
     }
 
     private static YamlField name(YamlField document) throws ManifestFault {

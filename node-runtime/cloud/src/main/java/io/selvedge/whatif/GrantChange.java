@@ -33,9 +33,14 @@ final class GrantChange {
         turn(says, "region", was.region(), will.region());
         turn(says, "pods", texts(was.podCidrs()), texts(will.podCidrs()));
         turn(says, "addresses", texts(was.publicAddresses()), texts(will.publicAddresses()));
+        turn(says, "port", port(was), port(will));
         return says.isEmpty()
                 ? null
                 : new NodeChange(Turn.CHANGES, will.name(), String.join(", ", says));
+    }
+
+    private static String port(NodeGrant grant) {
+        return grant.publicPort() == 0 ? "" : Integer.toString(grant.publicPort());
     }
 
     private static void turn(List<String> says, String what, String was, String will) {

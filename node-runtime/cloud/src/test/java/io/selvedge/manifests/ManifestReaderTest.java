@@ -195,7 +195,7 @@ class ManifestReaderTest {
     }
 
     @Test
-    void ofPublicAddressesThatWithAPortIsLeftOutAlone() {
+    void ofPublicAddressesThatWithAnotherPortIsLeftOutAlone() {
         var node = ManifestReader.read("a.yaml", NODE.replace("2001:db8::2", "10.99.2.3:4500"));
         assertThat(node.declarations())
                 .singleElement()
@@ -206,17 +206,16 @@ class ManifestReaderTest {
                 .satisfies(rejection -> {
                     assertThat(rejection.key()).isEqualTo("Node edge1");
                     assertThat(rejection.error().line()).isEqualTo(11);
-                    assertThat(rejection.error().problem()).contains("'10.99.2.3:4500' has a port");
+                    assertThat(rejection.error().problem())
+                            .contains("'10.99.2.3' has the port 4500");
                 });
 
-        var fabric = FABRIC.replace("[10.99.1.2]", "['[2001:db8::1]:500']");
+        var fabric = FABRIC.replace("[10.99.1.2]", "['[2001:db8::1]:65536']");
         var none = ManifestReader.read("a.yaml", fabric);
         assertThat(none.declarations()).isEmpty();
         assertThat(none.rejections())
                 .extracting(rejection -> rejection.error().field())
-                .containsExactly(
-                        "spec.connectors[0].publicAddresses[0]",
-                        "spec.connectors[0].publicAddresses");
+                .containsExactly("spec.connectors[0].publicAddresses[0]");
     }
 
     @Test

@@ -49,7 +49,7 @@ final class Oracle {
         var grants = new TreeMap<Subject, NodeGrant>();
         var members = new TreeMap<String, Community>();
         for (var statement : said) {
-            if (statement.payload() instanceof Revocation(var key, _)) {
+            if (statement.payload() instanceof Revocation(var key, _, _)) {
                 revoked.add(key);
             }
         }

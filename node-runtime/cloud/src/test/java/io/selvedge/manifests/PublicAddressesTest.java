@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.manifests;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.actors.intent.Declaration;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Ports as people write them, and as the last good manifests keep them. */
+class PublicAddressesTest {
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "10.99.2.2:4501, Gate.example.com:4501, | 10.99.2.2:4501 gate.example.com:4501 | 0",
+                "[2001:db8::2]:4501, 10.99.2.2:4502     | [2001:db8:0:0:0:0:0:2]:4501          | 1",
+                "10.99.2.2:4501, 10.99.2.3              | 10.99.2.3                            | 1",
+                "10.99.2.2:500, 2001:db8::2:4501        | 10.99.2.2 2001:db8:0:0:0:0:2:4501    | 0"
+            })
+    void aNodeHasOnePort(String written, String kept, int leftOut) {
+        var read =
+                ManifestReader.read(
+                        "a.yaml",
+                        "{ apiVersion: v1, kind: Node, metadata: { name: edge1, annotations: { %s: '%s' } } }"
+                                .formatted(NodeManifest.PUBLIC_ADDRESSES, written));
+
+        var declared = (Declaration.OfNode) read.declarations().getFirst();
+        var node = declared.node();
+        assertThat(
+                        new PublicAddresses(
+                                        node.publicAddresses(),
+                                        declared.publicHosts(),
+                                        node.publicPort())
+                                .texts())
+                .containsExactly(kept.split(" "));
+        assertThat(read.rejections()).hasSize(leftOut);
+    }
+}
