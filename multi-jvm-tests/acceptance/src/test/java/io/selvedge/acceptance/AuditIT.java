@@ -161,7 +161,6 @@ class AuditIT {
     @Test
     @Order(5)
     void aRebuiltAuthorityHearsOfTunnelsThatStoodAllAlong() throws Exception {
-        fabric.awaitCalm();
         var node = fabric.lab().files().resolve("nodes/cloud1");
 
         loseJournal();
