@@ -47,7 +47,7 @@ public record AuthorityFolders(
         return state.resolve("last-good-manifests");
     }
 
-    /** Who has yet to be seen carrying the last change. */
+    /** Who has yet to be seen carrying a change. */
     public Path awaited() {
         return state.resolve("awaited");
     }

@@ -7,35 +7,30 @@ import io.selvedge.file.BoundedFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
+import java.util.Collection;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * The nodes that the last change concerns, kept until they were seen to carry it. The same command
- * again changes nothing, and so concerns nobody by itself.
+ * The nodes that a change concerned and that were not seen to carry it. The same command again
+ * changes nothing, and so concerns nobody by itself.
  *
- * @param file the id of a change, then a node a line
- * @param change what is wanted now
+ * @param file a node a line
  */
-record Awaited(Path file, String change) {
+record Awaited(Path file) {
     private static final int LENGTH_MAX = 4 << 20;
 
-    /** Keeps these and those that were waited for in vain, and gives them all. */
-    SortedSet<String> with(SortedSet<String> concerned) throws IOException {
-        var before =
-                Files.exists(file)
-                        ? BoundedFile.beginning(file, LENGTH_MAX).lines().toList()
-                        : List.<String>of();
-        var all = new TreeSet<>(concerned);
-        if (before.indexOf(change) == 0) {
-            all.addAll(before.subList(1, before.size()));
-        }
-        AtomicFile.writeSecret(file, change + "\n" + String.join("\n", all));
-        return all;
+    SortedSet<String> nodes() throws IOException {
+        return Files.exists(file)
+                ? new TreeSet<>(BoundedFile.beginning(file, LENGTH_MAX).lines().toList())
+                : new TreeSet<>();
     }
 
-    void done() throws IOException {
-        Files.deleteIfExists(file);
+    /** Of those that were asked, keeps who is behind. */
+    void keep(Collection<String> asked, Collection<String> behind) throws IOException {
+        var nodes = nodes();
+        nodes.removeAll(asked);
+        nodes.addAll(behind);
+        AtomicFile.writeSecret(file, String.join("\n", nodes));
     }
 }

@@ -74,14 +74,18 @@ public final class Rollout {
         }
         var forecast = draft.forecast();
         var known = Set.copyOf(onlooker.status().texts("problems"));
-        var awaited = new Awaited(draft.place().folders().awaited(), wanted);
-        var concerned = awaited.with(forecast.concerned());
+        var awaited = new Awaited(draft.place().folders().awaited());
+        var concerned =
+                forecast.concerned().isEmpty() && draft.edits().isEmpty()
+                        ? awaited.nodes()
+                        : forecast.concerned();
+        concerned.retainAll(
+                draft.place().registered().without(draft.wanted().intent()).nodes().keySet());
+        awaited.keep(concerned, concerned);
         draft.make();
         long deadline = System.nanoTime() + patience.toNanos();
         var problems = awaitAuthority(draft, wanted, known, deadline);
-        concerned.removeAll(draft.place().registered().revoked());
-        awaitNodes(concerned, wanted, deadline);
-        awaited.done();
+        awaitNodes(concerned, awaited, wanted, deadline);
         int nodes = concerned.size();
         return new Outcome(
                 wanted,
@@ -121,13 +125,15 @@ public final class Rollout {
         }
     }
 
-    private void awaitNodes(SortedSet<String> concerned, String wanted, long deadline)
-            throws InterruptedException {
+    private void awaitNodes(
+            SortedSet<String> concerned, Awaited awaited, String wanted, long deadline)
+            throws IOException, InterruptedException {
         int well = 0;
         while (!concerned.isEmpty()) {
             var behind = behind(concerned, ask(onlooker::checks));
             well = behind.isEmpty() ? well + 1 : 0;
             if (well == LOOKS) {
+                awaited.keep(concerned, Set.of());
                 return;
             }
             if (!behind.isEmpty()) {
@@ -135,6 +141,7 @@ public final class Rollout {
                         "%d of %d nodes carry it"
                                 .formatted(concerned.size() - behind.size(), concerned.size());
                 if (System.nanoTime() > deadline) {
+                    awaited.keep(concerned, behind.keySet());
                     throw new CommandException(
                             ExitCode.FAILED,
                             "the authority wants it, but after %d s only %s; behind are %s; see: selvedge convergence %s"

@@ -45,6 +45,7 @@ class RolloutTest {
     void open() throws IOException {
         demo.reset();
         place = ManifestsPlace.of(demo.config());
+        Files.deleteIfExists(place.folders().awaited());
         statuses.add(status("", "nodes.yaml:1:1: was wrong before; mend it"));
     }
 
@@ -177,7 +178,7 @@ class RolloutTest {
         assertThatThrownBy(() -> rollout(1).make(again)).hasMessageContaining("behind are edge1");
 
         checks.add(all("carries"));
-        assertThat(rollout(10).make(again).says()).endsWith("all 4 nodes concerned carry it");
+        assertThat(rollout(10).make(again).says()).endsWith("nodes concerned carry it");
         assertThat(rollout(10).make(again).says()).doesNotContain("concerned");
     }
 
