@@ -29,10 +29,11 @@ import org.jspecify.annotations.Nullable;
  * the process did, and is reported as found. Owned by one thread.
  */
 public final class Chronicle {
-    private static final int GIVEN_UP_MAX = 1_024;
+    private static final int GIVEN_UP_MAX = 256;
 
     private @Nullable Plan plan;
     private long epoch;
+    private final Set<Subject> lost = new HashSet<>();
     private final SequencedSet<Subject> givenUp = new LinkedHashSet<>();
     private final Map<Subject, Carriage> carriages = new TreeMap<>();
     private final Set<Subject> unseen = new HashSet<>();
@@ -85,6 +86,7 @@ public final class Chronicle {
             if (!next.peers().containsKey(peer)) {
                 carriages.remove(peer);
                 unseen.remove(peer);
+                lost.remove(peer);
                 if (givenUp.add(peer) && givenUp.size() > GIVEN_UP_MAX) {
                     givenUp.removeFirst();
                 }
@@ -120,7 +122,12 @@ public final class Chronicle {
             var known = carriages.put(peer.peer(), now);
             var before = known == null ? Carriage.NONE : known;
             boolean found = unseen.remove(peer.peer());
-            var stage = stage(before, now);
+            if (now.way() != Way.NONE) {
+                lost.remove(peer.peer());
+            } else if (before.way() != Way.NONE) {
+                lost.add(peer.peer());
+            }
+            var stage = found && lost.contains(peer.peer()) ? Stage.LOST : stage(before, now);
             if (stage != null) {
                 var rule = rule(before.way(), now.way(), stage);
                 var cause = cause(found ? Cause.found(rule) : rule, peer);

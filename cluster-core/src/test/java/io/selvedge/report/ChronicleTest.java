@@ -112,6 +112,9 @@ class ChronicleTest {
         dead = true;
         assertThat(see(PeerPath.Way.RELAY)).isEqualTo("LOST NONE nothing carries");
 
+        assertThat(chronicle.heardIn(2)).isEmpty();
+        assertThat(see(PeerPath.Way.RELAY)).isEqualTo("LOST NONE as found: nothing carries");
+
         dead = false;
         assertThat(see(PeerPath.Way.RELAY)).startsWith("RELAYED");
     }
