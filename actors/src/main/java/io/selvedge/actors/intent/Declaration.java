@@ -12,6 +12,7 @@ import io.selvedge.model.Role;
 import io.selvedge.model.ServiceSpec;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
@@ -316,6 +317,14 @@ public sealed interface Declaration {
             List<IpAddress> publicAddresses,
             List<Located<String>> publicHosts,
             int publicPort) {
+        /** Whether at some address or name only their ports tell them apart. */
+        public boolean isBehindTheAddressOf(Connector other) {
+            return publicPort != other.publicPort
+                    && !(Collections.disjoint(publicAddresses, other.publicAddresses)
+                            && Collections.disjoint(
+                                    values(publicHosts), values(other.publicHosts)));
+        }
+
         Object content() {
             return List.of(node.value(), publicAddresses, values(publicHosts), publicPort);
         }

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -62,6 +63,8 @@ class ReleasedCrdsTest {
         "minimum=2,minimum=1,false",
         "enum=a|b,enum=a,true",
         "enum=a,enum=a|b,false",
+        "rule=a|b,rule=a,true",
+        "rule=a,rule=a|b,false",
         "required=b,required=a,false",
         "maxItems=9,maxLength=8,false"
     })
@@ -80,7 +83,7 @@ class ReleasedCrdsTest {
                             * (now[0].startsWith("max") ? 1 : -1)
                     >= 0;
         }
-        return now[0].equals("enum")
+        return now[0].matches("enum|rule")
                 ? Set.of(now[1].split("\\|", -1)).containsAll(List.of(then[1].split("\\|", -1)))
                 : limit.equals(was);
     }
@@ -108,6 +111,19 @@ class ReleasedCrdsTest {
         return limits;
     }
 
+    /**
+     * Hashes of a rule and of what stands before each {@code ||} of it: one more alternative at its
+     * end widens it.
+     */
+    private static String beginnings(String rule) {
+        var text = rule.replaceAll("\\s", "") + "||";
+        return Pattern.compile("\\|\\|")
+                .matcher(text)
+                .results()
+                .map(or -> "%08x".formatted(text.substring(0, or.start()).hashCode()))
+                .collect(Collectors.joining("|"));
+    }
+
     private static void gather(String path, JsonNode schema, Map<String, List<String>> limits) {
         var own = new ArrayList<String>();
         for (var each : schema.properties()) {
@@ -115,14 +131,8 @@ class ReleasedCrdsTest {
             switch (each.getKey()) {
                 case "required" -> value.forEach(name -> own.add("required=" + name.asText()));
                 case "x-kubernetes-validations" ->
-                        value.forEach(rule ->
-                                own.add(
-                                        "rule=%08x"
-                                                .formatted(
-                                                        rule.path("rule")
-                                                                .asText()
-                                                                .replaceAll("\\s", "")
-                                                                .hashCode())));
+                        value.forEach(
+                                rule -> own.add("rule=" + beginnings(rule.path("rule").asText())));
                 case "enum" ->
                         own.add(
                                 "enum="

@@ -110,8 +110,19 @@ final class OwnManifests {
         String example = "connectors: [{ node: cloud1, publicAddresses: [203.0.113.2] }]";
         var connectorsField = spec.get("connectors", example);
         var connectors = new ArrayList<Connector>();
+        var ports = ports(spec);
         for (var item : notEmpty(connectorsField)) {
-            connectors.add(connector(item, leftOut));
+            var connector = connector(item, leftOut);
+            for (var other : connectors) {
+                if ((ports.workers() || ports.tcp() != 0)
+                        && connector.isBehindTheAddressOf(other)) {
+                    throw item.fault(
+                            "shares an address with %s, and workers and TCP have the same ports on all connectors"
+                                    .formatted(other.node().value()),
+                            "give it an address of its own, or do without connectorWorkers and connectorTCPPort");
+                }
+            }
+            connectors.add(connector);
         }
         notEmpty(clusterCidrs);
         var poolsField = spec.find("podPools");
@@ -129,7 +140,7 @@ final class OwnManifests {
                 connectors,
                 cni(spec.find("cloudCNI")),
                 nodeCidrs(spec.find("nodeCIDRs")),
-                ports(spec));
+                ports);
     }
 
     private static ConnectorPorts ports(YamlField spec) throws ManifestFault {

@@ -35,7 +35,7 @@ record PublicAddresses(List<IpAddress> addresses, List<Located<String>> hosts, i
         hosts = List.copyOf(hosts);
     }
 
-    /** One of them, without its port; that is 0 where none is written, or 500. */
+    /** One of them, without its port; that is 0 where none is written. */
     private record Written(Located<String> host, int port) {
         static Written of(Located<String> text) throws ManifestFault {
             var parts = WITH_PORT.matcher(text.value());
@@ -51,14 +51,13 @@ record PublicAddresses(List<IpAddress> addresses, List<Located<String>> hosts, i
                                         "write one from 1 to " + PORT_MAX));
             }
             var host = Objects.requireNonNullElse(parts.group(1), parts.group(2));
-            return new Written(
-                    new Located<>(host, text.place()), port == Connection.IKE_PORT ? 0 : port);
+            return new Written(new Located<>(host, text.place()), port);
         }
     }
 
     /**
-     * Reads them. A tunnel is begun at one port: IKE's own if any of them has that, else that of
-     * the first.
+     * Reads them. A tunnel is begun at one port: the usual one if any of them has none, else that
+     * of the first.
      *
      * @param leftOut told of each that has another: the others count
      */
@@ -73,7 +72,7 @@ record PublicAddresses(List<IpAddress> addresses, List<Located<String>> hosts, i
         var hosts = new ArrayList<Located<String>>();
         for (var one : all) {
             var name = one.host().value().toLowerCase(Locale.ROOT);
-            if (one.port() != port) {
+            if (one.port() != port && !(port == 0 && one.port() == Connection.IKE_PORT)) {
                 leftOut.accept(otherPort(one));
             } else if (name.length() <= NAME_LENGTH_MAX && HOST.matcher(name).matches()) {
                 hosts.add(new Located<>(name, one.host().place()));

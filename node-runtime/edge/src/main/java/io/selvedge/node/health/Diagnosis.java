@@ -322,8 +322,12 @@ final class Diagnosis {
                         || silent.doors().contains(ends.from())) {
                     return new Fault(
                             Step.FIREWALL,
-                            "IKE from %s to %s is dropped here by %s: if that is the peer, insert a rule there that accepts UDP 500 and 4500, both ways"
-                                    .formatted(ends.from(), ends.to(), dropped.getValue()));
+                            "IKE from %s to %s is dropped here by %s: if that is the peer, insert a rule there that accepts %s, both ways"
+                                    .formatted(
+                                            ends.from(),
+                                            ends.to(),
+                                            dropped.getValue(),
+                                            silent.udp()));
                 }
             }
             // Who comes by himself comes by the same uplink.
@@ -355,8 +359,8 @@ final class Diagnosis {
     private static String closed(Case silent, Evidence seen) {
         return silent.ports().stream().anyMatch(port -> isOpen(silent, seen, port))
                 ? doors(silent, seen)
-                : "nothing answers at %s: let UDP 500 and 4500 pass, in the peer's firewall and between the two"
-                        .formatted(listed(silent.doors()));
+                : "nothing answers at %s: let %s pass, in the peer's firewall and between the two"
+                        .formatted(listed(silent.doors()), silent.udp());
     }
 
     private static String listed(Collection<IpAddress> doors) {
