@@ -54,7 +54,7 @@ final class StatusCommand extends MomentCommand {
             nodes.row(
                     node.text("name"),
                     check.text("health"),
-                    check.text("problem").isEmpty() ? check.text("dropped") : "",
+                    check.text("dropped"),
                     node.list("roles"),
                     node.text("site").isEmpty() ? node.text("name") : node.text("site"),
                     node.text("fabricAddress"),

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param current whether it holds what the asking node believes of it, and its machine does
  * @param carrying tunnels that packets pass, of all that there are
- * @param dropped packets, by its filter, since the machine started
+ * @param dropped packets, by its filter, since the machine started; null when it does not tell
  * @param silent the peers that packets do not pass to, as far as their names fit into an answer
  * @param wrong a sentence each
  * @param weak what carries, and not as planned: a sentence each
@@ -33,7 +33,7 @@ record Checked(
         String health,
         int carrying,
         int tunnels,
-        long dropped,
+        @Nullable Long dropped,
         List<String> silent,
         List<String> wrong,
         List<String> weak,
@@ -51,7 +51,8 @@ record Checked(
     }
 
     static Checked silent(String node, String why) {
-        return new Checked(node, false, "unknown", 0, 0, 0, List.of(), List.of(), List.of(), why);
+        return new Checked(
+                node, false, "unknown", 0, 0, null, List.of(), List.of(), List.of(), why);
     }
 
     /**

@@ -45,8 +45,8 @@ record Told(Map<?, ?> fields) {
         return fields.get(name) instanceof Number number ? number.intValue() : 0;
     }
 
-    long count(String name) {
-        return fields.get(name) instanceof Number number ? Math.max(0, number.longValue()) : 0;
+    @Nullable Long count(String name) {
+        return fields.get(name) instanceof Number number ? Math.max(0, number.longValue()) : null;
     }
 
     /** Null when it is no number. */

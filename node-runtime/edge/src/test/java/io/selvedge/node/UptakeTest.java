@@ -163,7 +163,7 @@ class UptakeTest {
                         SmallFabric.subject(node),
                         node == 0 ? "cloud" : "plant",
                         new Checked(
-                                name, current, health, 0, 0, 0, List.of(), wrong, List.of(),
+                                name, current, health, 0, 0, null, List.of(), wrong, List.of(),
                                 silent),
                         new Landed(
                                 Spread.NOTHING.with(0.5).with(2.5),

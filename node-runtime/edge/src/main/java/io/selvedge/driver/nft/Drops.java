@@ -5,6 +5,7 @@ package io.selvedge.driver.nft;
 import io.selvedge.driver.netlink.Netlink;
 import java.io.IOException;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** What the filter dropped so far. */
 @FunctionalInterface
@@ -13,14 +14,14 @@ public interface Drops {
     Map<String, Count> read() throws IOException;
 
     /**
-     * All packets, in the network namespace of this process, without starting another; 0 when the
-     * kernel does not tell.
+     * All packets, in the network namespace of this process, without starting another; null when
+     * the kernel does not tell.
      */
-    static long total() {
+    static @Nullable Long total() {
         try (var netlink = new Netlink(0)) {
             return netlink.packets(/* family= */ 1, "selvedge");
         } catch (IOException untold) {
-            return 0;
+            return null;
         }
     }
 

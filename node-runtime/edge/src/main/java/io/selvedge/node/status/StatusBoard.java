@@ -25,7 +25,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -125,7 +124,7 @@ public final class StatusBoard {
     private final Heartbeats heartbeats = new Heartbeats(System::nanoTime);
     private final ChangeTimes changes = new ChangeTimes(() -> health() == Health.CARRIES);
     private final Arrivals arrivals = new Arrivals();
-    private volatile LongSupplier dropped = () -> 0;
+    private volatile Supplier<@Nullable Long> dropped = () -> null;
     private final ConcurrentSkipListMap<String, Supplier<Backlog>> queues =
             new ConcurrentSkipListMap<>();
     private volatile Reports reports = new Reports(null, null);
@@ -214,12 +213,12 @@ public final class StatusBoard {
     }
 
     /** Names who counts the packets that the filter has dropped. */
-    public void watchDrops(LongSupplier packets) {
+    public void watchDrops(Supplier<@Nullable Long> packets) {
         dropped = packets;
     }
 
-    public long dropped() {
-        return dropped.getAsLong();
+    public @Nullable Long dropped() {
+        return dropped.get();
     }
 
     /** How full each queue is. */
