@@ -307,6 +307,13 @@ public sealed interface Payload
             return new Revocation(key, "node %s is no longer wanted".formatted(name), holder);
         }
 
+        /** Journals have this text, so one without a holder reads as it always did. */
+        @Override
+        public String toString() {
+            return "Revocation[revoked=%s, reason=%s%s]"
+                    .formatted(revoked, reason, holder == null ? "" : ", holder=" + holder);
+        }
+
         /** The name of the node that ended, if one did. */
         public Optional<String> node() {
             var said = OF_NODE.matcher(reason);
