@@ -84,6 +84,7 @@ final class TunnelKeeping {
             var own = Associations.of(connection.name(), observed.with(peer));
             foldDuplicates(peer.daemon(), connection, own, now, actions);
             endDead(peer.daemon(), connection, own, now, actions);
+            endBarred(peer, observed, actions);
             if (connection.initiator() && !rests.test(peer)) {
                 beginHiddenAnew(peer, observed, actions);
                 askForTheRest(peer.daemon(), connection, own, now, actions);
@@ -131,6 +132,14 @@ final class TunnelKeeping {
                         actions.add(action);
                     }
                 }
+            }
+        }
+    }
+
+    private static void endBarred(PeerPlan peer, Observed observed, List<PathAction> actions) {
+        for (var each : observed.with(peer)) {
+            if (peer.detours().barred().contains(each.localAddress())) {
+                actions.add(terminate(peer.daemon(), each, "its uplink has used up its budget"));
             }
         }
     }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
+import io.selvedge.model.IpAddress;
 import io.selvedge.model.Mapping;
 import io.selvedge.plan.IpResource.PathRoute;
 import io.selvedge.plan.IpsecResource.Connection;
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param assigned null unless the connector among the two has a worker for the tunnel
  * @param relays whether the peer is an edge that relays for this node
  * @param byEdge what makes packets to the peer go by such an edge
+ * @param barred own addresses at which no tunnel with the peer may stand: their uplinks are spent
  */
 public record Detours(
         boolean elsewhere,
@@ -26,11 +28,32 @@ public record Detours(
         @Nullable Connection overUdp,
         @Nullable Assigned assigned,
         boolean relays,
-        List<PathRoute> byEdge) {
-    public static final Detours NONE = new Detours(false, null, 0, null, null, false, List.of());
+        List<PathRoute> byEdge,
+        List<IpAddress> barred) {
+    public static final Detours NONE = new Detours(false, null, 0, null, false, List.of());
 
     public Detours {
         byEdge = List.copyOf(byEdge);
+        barred = List.copyOf(barred);
+    }
+
+    /** As records alone have them. */
+    Detours(
+            boolean elsewhere,
+            @Nullable Punch punch,
+            int tcpPort,
+            @Nullable Assigned assigned,
+            boolean relays,
+            List<PathRoute> byEdge) {
+        this(elsewhere, punch, tcpPort, null, assigned, relays, byEdge, List.of());
+    }
+
+    Detours insteadOf(Connection udp) {
+        return new Detours(false, punch, tcpPort, udp, assigned, relays, byEdge, barred);
+    }
+
+    Detours barring(List<IpAddress> own) {
+        return new Detours(elsewhere, punch, tcpPort, overUdp, assigned, relays, byEdge, own);
     }
 
     /** A tunnel's worker, and the UDP port at which it is begun while that is out of reach. */

@@ -36,7 +36,7 @@ public sealed interface IpsecResource extends Resource {
      * @param localId the IKE identity (FQDN) of this node: its name
      * @param remoteAddresses where to initiate to, in order; empty: the peer comes to us, from
      *     anywhere
-     * @param localAddress where to initiate from; null: as the host routes
+     * @param localAddress where to initiate from, or to wait at; null: as the host routes
      * @param initiator whether this end initiates, and restarts what ends
      * @param localSelectors each must hold an address of this node (userspace ESP)
      * @param transit the second child, for what the peer or this node relays; null where the first

@@ -40,14 +40,7 @@ public final class OverTcp {
                         peer.by(
                                 overUdp.at(List.of(door(peer)), PORT),
                                 "by TCP %d, for UDP does not pass".formatted(port),
-                                new Detours(
-                                        false,
-                                        null,
-                                        port,
-                                        overUdp,
-                                        peer.detours().assigned(),
-                                        false,
-                                        List.of())));
+                                peer.detours().insteadOf(overUdp)));
             }
         }
         return plan.withConnectors(moved);

@@ -50,8 +50,8 @@ public record PeerPlan(
                 : udp.at(udp.remoteAddresses(), detours.assigned().mainPort());
     }
 
-    PeerPlan with(Connection other) {
-        return new PeerPlan(peer, name, kind, address, pods, via, other, routes, reason, detours);
+    PeerPlan with(Connection other, Detours others) {
+        return new PeerPlan(peer, name, kind, address, pods, via, other, routes, reason, others);
     }
 
     PeerPlan by(Connection other, String why, Detours others) {

@@ -87,8 +87,7 @@ record TunnelPlanner(Believed<FabricSettings> settings, NodeDefaults defaults) {
                 connection,
                 routes(here, isConnector(here) ? remote : all, defaults.relayDevice()),
                 new Reason(bond.rule(), records),
-                new Detours(
-                        elsewhere, null, fabric.ports().tcp(), null, assigned, false, List.of()));
+                new Detours(elsewhere, null, fabric.ports().tcp(), assigned, false, List.of()));
     }
 
     private boolean isConnector(TunnelEnd end) {
@@ -123,7 +122,7 @@ record TunnelPlanner(Believed<FabricSettings> settings, NodeDefaults defaults) {
                     null,
                     List.of(),
                     reason,
-                    new Detours(false, null, 0, null, null, false, byEdge));
+                    new Detours(false, null, 0, null, false, byEdge));
         }
         boolean initiator = path.initiator().equals(here.node());
         var at =
@@ -147,13 +146,7 @@ record TunnelPlanner(Believed<FabricSettings> settings, NodeDefaults defaults) {
                 routes,
                 new Reason(bond.rule() + "; " + path.reason().rule(), List.copyOf(records)),
                 new Detours(
-                        false,
-                        punch,
-                        0,
-                        null,
-                        null,
-                        transit != null && there.says().isRelay(),
-                        byEdge));
+                        false, punch, 0, null, transit != null && there.says().isRelay(), byEdge));
     }
 
     /** What one of two edges relays for the other; null where neither does, or both. */

@@ -22,11 +22,17 @@ import org.jspecify.annotations.Nullable;
  * @param managed those that the node's settings name: what comes from the address of one goes by it
  * @param nat64 null where there is none
  * @param spent whether none may be taken, for all have used up their budgets
+ * @param barred the addresses of those that have: no tunnel stays there, with a successor or
+ *     without
  */
 public record WayOut(
-        List<Uplink> taken, List<Uplink> managed, @Nullable Nat64 nat64, boolean spent) {
+        List<Uplink> taken,
+        List<Uplink> managed,
+        @Nullable Nat64 nat64,
+        boolean spent,
+        List<IpAddress> barred) {
     /** The host's routes decide. */
-    public static final WayOut PLAIN = new WayOut(List.of(), List.of(), null, false);
+    public static final WayOut PLAIN = new WayOut(List.of(), List.of(), null, false, List.of());
 
     /** Just before the main table, of which all but the default routes still go first. */
     private static final int PRIORITY = 32_000;
@@ -34,6 +40,7 @@ public record WayOut(
     public WayOut {
         taken = List.copyOf(taken);
         managed = List.copyOf(managed);
+        barred = List.copyOf(barred);
     }
 
     /** The one of a peer's addresses that is reached by an uplink; null for none. */
@@ -75,7 +82,7 @@ public record WayOut(
                 peers.remove(peer.peer());
             } else if (former != null && connection != null) {
                 daemon.put(connection.key(), new Planned<>(connection, former.reason()));
-                peers.put(peer.peer(), peer.with(connection));
+                peers.put(peer.peer(), peer.with(connection, peer.detours().barring(barred)));
                 lead(peer, connection, ip);
             }
         }
@@ -104,6 +111,9 @@ public record WayOut(
         var connection = peer.connection();
         if (connection == null) {
             return null;
+        }
+        if (!connection.initiator() && !barred.isEmpty() && !taken.isEmpty()) {
+            return connection.between(taken.getFirst().address(), connection.remoteAddresses());
         }
         for (var uplink : taken) {
             var first = reached(connection.remoteAddresses(), uplink, nat64);

@@ -43,14 +43,16 @@ class WayOutTest {
     @Test
     void aHostWithOneWayOutKeepsItsPlan() {
         assertThat(
-                        new WayOut(List.of(V4, V6), List.of(), null, false)
+                        new WayOut(List.of(V4, V6), List.of(), null, false, List.of())
                                 .of(plan, HostNetwork.UNKNOWN))
                 .isSameAs(plan);
     }
 
     @Test
     void o9_whatLeavesTheSiteIsAnotherConnectionFromTheUplinksAddress() {
-        var moved = new WayOut(List.of(V4), List.of(V4), null, false).of(plan, HostNetwork.UNKNOWN);
+        var moved =
+                new WayOut(List.of(V4), List.of(V4), null, false, List.of())
+                        .of(plan, HostNetwork.UNKNOWN);
 
         assertThat(to(0, moved).localAddress()).isEqualTo(V4.address());
         assertThat(moved.relay())
@@ -66,7 +68,9 @@ class WayOutTest {
 
     @Test
     void o9_whenAllAreSpentNeighboursAreLeft() {
-        var spent = new WayOut(List.of(), List.of(V4), null, true).of(plan, HostNetwork.UNKNOWN);
+        var spent =
+                new WayOut(List.of(), List.of(V4), null, true, List.of())
+                        .of(plan, HostNetwork.UNKNOWN);
 
         assertThat(spent.peers()).containsOnlyKeys(subject(2));
         assertThat(spent.relay()).doesNotContainKey(to(0, plan).key());
@@ -75,7 +79,7 @@ class WayOutTest {
 
     @Test
     void n10_nat64IsForWhatNoRouteLeadsTo() {
-        var way = new WayOut(List.of(V6), List.of(), WELL_KNOWN, false);
+        var way = new WayOut(List.of(V6), List.of(), WELL_KNOWN, false, List.of());
         var near =
                 new HostNetwork(
                         new TreeSet<>(List.of(Cidr.of(Fabrics.underlay(0), 24))), new TreeMap<>());

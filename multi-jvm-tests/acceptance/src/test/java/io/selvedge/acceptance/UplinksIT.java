@@ -97,7 +97,7 @@ class UplinksIT {
             LabUnderTest.untilAnswered(List.of(pinger), PATIENCE);
             fabric.figure("an uplink dies: " + LabUnderTest.stop(pinger));
         }
-        sh("edge1", "ip link set eth0 down");
+
         until(
                 "wwan0 is spent",
                 () -> {
@@ -109,7 +109,14 @@ class UplinksIT {
                 });
         until("no tunnel is left", () -> !associations("edge1").contains("ESTABLISHED"));
         assertThat(Long.parseLong(uplink("wwan0", "usedBytes"))).isGreaterThanOrEqualTo(BUDGET);
-        assertThat(fabric.status("edge1").faults().get("uplinks")).contains("wwan0 is spent");
+        sh("edge1", "ip link set eth0 down");
+        until(
+                "it says why",
+                () ->
+                        fabric.status("edge1")
+                                .faults()
+                                .getOrDefault("uplinks", "")
+                                .contains("wwan0 is spent"));
 
         restart("edge1");
         assertThat(uplink("wwan0", "state")).isEqualTo("spent");

@@ -64,24 +64,19 @@ final class ConnectionMessage {
                         .section("local", auth(connection.localId(), connection.localKey()))
                         .section("remote", auth(connection.remoteId(), connection.remoteKey()))
                         .section("children", children);
-        if (anywhere) {
+        if (connection.localAddress() != null) {
+            settings.list("local_addrs", List.of(connection.localAddress().toString()));
+        } else if (anywhere) {
             settings.list("local_addrs", any.local());
-        } else {
+        } else if (connection.remoteAddresses().getFirst().toInetAddress().isLoopbackAddress()) {
+            settings.list("local_addrs", List.of("127.0.0.1")); // It finds no source for loopback.
+        }
+        if (!anywhere) {
             settings.put("remote_port", Integer.toString(connection.remotePort()));
             if (connection.remotePort() != Connection.IKE_PORT && natPort != 0) {
                 // From port 500 it would leave out the marker that any other port expects (RFC
                 // 3948, 2.2).
                 settings.put("local_port", Integer.toString(natPort));
-            }
-            if (connection.localAddress() != null) {
-                settings.list("local_addrs", List.of(connection.localAddress().toString()));
-            } else if (connection
-                    .remoteAddresses()
-                    .getFirst()
-                    .toInetAddress()
-                    .isLoopbackAddress()) {
-                settings.list(
-                        "local_addrs", List.of("127.0.0.1")); // It finds no source for loopback.
             }
         }
         return settings.build();

@@ -52,6 +52,9 @@ public final class UplinkKeeper implements AutoCloseable {
     /** Connectors, and public peers for when those are away. */
     private static final int DOORS = 3;
 
+    /** Rounds that tunnels have to leave a spent uplink without a loss. */
+    private static final int GRACE = 3;
+
     private final UplinkSettings settings;
     private final UnderlayAddresses host;
     private final NetworkLooks looks;
@@ -59,6 +62,7 @@ public final class UplinkKeeper implements AutoCloseable {
     private final Path choiceFile;
     private final Map<String, UplinkMeter> meters = new HashMap<>();
     private final Map<Uplink, Knocker> knockers = new HashMap<>();
+    private final Map<Uplink, Integer> spentRounds = new HashMap<>();
     private final Nat64Search search = new Nat64Search();
     private @Nullable UplinkWatch watch;
     private List<Uplink> present = List.of();
@@ -112,11 +116,22 @@ public final class UplinkKeeper implements AutoCloseable {
                         taken,
                         isManaged() ? present : List.of(),
                         chosen == null ? null : nat64(chosen),
-                        spent);
+                        spent,
+                        barred());
         if (isManaged()) {
             tell(chosen, spent);
         }
         return way;
+    }
+
+    private List<IpAddress> barred() {
+        var spent = present.stream().filter(each -> isSpent(each.device())).toList();
+        spentRounds.keySet().retainAll(spent);
+        spent.forEach(each -> spentRounds.merge(each, 1, Integer::sum));
+        return spent.stream()
+                .filter(each -> spentRounds.getOrDefault(each, 0) > GRACE)
+                .map(Uplink::address)
+                .toList();
     }
 
     private boolean isManaged() {
@@ -315,7 +330,9 @@ public final class UplinkKeeper implements AutoCloseable {
         if (chosen == null || amiss.isEmpty()) {
             board.notes().clear(PART);
         } else {
-            board.notes().say(PART, "%s: tunnels go by %s".formatted(amiss, chosen.device()));
+            var doubt = isInDoubt() ? ", by which no connector answers" : "";
+            board.notes()
+                    .say(PART, "%s: tunnels go by %s%s".formatted(amiss, chosen.device(), doubt));
         }
     }
 
