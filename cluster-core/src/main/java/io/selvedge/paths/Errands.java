@@ -5,6 +5,7 @@ package io.selvedge.paths;
 import io.selvedge.model.IpAddress;
 import java.util.Collections;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
@@ -15,6 +16,8 @@ import java.util.TreeSet;
  * @param reflectors whom to ask now from where such a datagram seems to come
  * @param askers by the address of each who may ask that here, the own one that it asks at
  * @param doors by each door on loopback, the TCP port to which its datagrams go
+ * @param uplinks the own addresses from which connectors are to be reached; none where the host's
+ *     routes decide
  * @param tcpPort where others' datagrams come in by TCP; 0 for nowhere
  */
 public record Errands(
@@ -22,11 +25,13 @@ public record Errands(
         SortedSet<IpAddress> reflectors,
         Map<IpAddress, IpAddress> askers,
         Map<Knock, Knock> doors,
+        Set<IpAddress> uplinks,
         int tcpPort) {
     public Errands {
         punches = Collections.unmodifiableSortedSet(new TreeSet<>(punches));
         reflectors = Collections.unmodifiableSortedSet(new TreeSet<>(reflectors));
         askers = Map.copyOf(askers);
         doors = Map.copyOf(doors);
+        uplinks = Set.copyOf(uplinks);
     }
 }

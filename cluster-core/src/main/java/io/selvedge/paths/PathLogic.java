@@ -4,12 +4,10 @@ package io.selvedge.paths;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
-import io.selvedge.paths.PeerPath.State;
 import io.selvedge.paths.PeerPath.Way;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.IpResource.PathRoute;
 import io.selvedge.plan.IpResource.ProbeRoute;
-import io.selvedge.plan.OverTcp;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.PeerPlan.Daemon;
 import io.selvedge.plan.Plan;
@@ -53,6 +51,7 @@ public final class PathLogic {
     private final SilentTunnels silent = new SilentTunnels();
     private final Asking asking = new Asking();
     private final Relays relays = new Relays();
+    private final EdgeRelays edges;
     private final Mappings mappings = new Mappings();
     private final Holes holes = new Holes();
     private final UdpWatch udp = new UdpWatch();
@@ -70,6 +69,7 @@ public final class PathLogic {
 
     public PathLogic(ProbeLog probes) {
         this.probes = probes;
+        this.edges = new EdgeRelays(probes);
     }
 
     /** What to do now. */
@@ -81,8 +81,9 @@ public final class PathLogic {
         var left = new TreeMap<String, String>();
         var carrying = new HashSet<String>();
         var routes = routes(plan, observed, now, left, carrying);
-        relays.stepEdges(plan, observed, carrying, now, actions);
-        var byEdge = relayByEdge(plan, observed, routes);
+        edges.step(plan, observed, carrying, now, actions);
+        var edge = relays.isStranded() ? edges.takeOver(plan, observed, now, actions) : null;
+        var byEdge = relayByEdge(edge, plan, observed, routes);
         var punches = holes.step(plan, observed, isRelayUp(), now, actions);
         actions.addAll(
                 tunnels.step(
@@ -105,6 +106,7 @@ public final class PathLogic {
                         mappings.step(plan, observed, unanswering, now),
                         Mappings.askers(plan, observed),
                         udp.doors(),
+                        udp.uplinks(),
                         tcpPort(plan));
         var said =
                 Stream.<Payload>concat(
@@ -125,7 +127,10 @@ public final class PathLogic {
                 said,
                 blocked,
                 pastWorkers,
-                relays.isSettled() && mappings.isSettled() && holes.isSettled());
+                relays.isSettled()
+                        && edges.isSettled()
+                        && mappings.isSettled()
+                        && holes.isSettled());
     }
 
     private SortedMap<String, Planned<IpResource>> routes(
@@ -170,10 +175,12 @@ public final class PathLogic {
     }
 
     /** The peers without a tunnel whose packets take that of an edge, for no connector is left. */
-    private Set<String> relayByEdge(
-            Plan plan, Observed observed, Map<String, Planned<IpResource>> routes) {
-        var edge = relays.edge();
-        var relayed = new HashSet<String>();
+    private static Map<String, PeerPlan> relayByEdge(
+            @Nullable PeerPlan edge,
+            Plan plan,
+            Observed observed,
+            Map<String, Planned<IpResource>> routes) {
+        var relayed = new HashMap<String, PeerPlan>();
         for (var peer : plan.peers().values()) {
             if (edge != null
                     && !peer.detours().byEdge().isEmpty()
@@ -183,7 +190,7 @@ public final class PathLogic {
                         "no connector is left, and %s relays".formatted(edge.name()),
                         peer,
                         routes);
-                relayed.add(peer.name());
+                relayed.put(peer.name(), edge);
             }
         }
         return relayed;
@@ -381,12 +388,17 @@ public final class PathLogic {
     }
 
     private void notePaths(
-            Plan plan, Observed observed, Set<String> carrying, Set<String> byEdge, long now) {
+            Plan plan,
+            Observed observed,
+            Set<String> carrying,
+            Map<String, PeerPlan> byEdge,
+            long now) {
         var seen = new HashSet<String>();
         for (var peer : plan.peers().values()) {
             seen.add(peer.name());
-            var relay = byEdge.contains(peer.name()) ? relays.edge() : relays.connector();
-            var next = pathOf(peer, observed, carrying.contains(peer.name()), relay, now);
+            var relay =
+                    byEdge.containsKey(peer.name()) ? byEdge.get(peer.name()) : relays.connector();
+            var next = PathReading.of(peer, observed, carrying.contains(peer.name()), relay, now);
             var known = paths.get(peer.name());
             paths.put(
                     peer.name(),
@@ -399,46 +411,5 @@ public final class PathLogic {
 
     private boolean isRelayUp() {
         return relays.connector() != null;
-    }
-
-    private static PeerPath pathOf(
-            PeerPlan peer, Observed observed, boolean carries, @Nullable PeerPlan relay, long now) {
-        var connection = peer.connection();
-        var standing = Tunnels.with(peer, observed).newest();
-        var way = wayOf(peer, !standing.isEmpty(), carries, relay != null);
-        boolean begun =
-                connection != null
-                        && !Associations.of(connection.name(), observed.with(peer)).isEmpty();
-        var state = way != Way.NONE ? State.UP : begun ? State.CONNECTING : State.DOWN;
-        var course =
-                new PeerPath.Course(
-                        way == Way.RELAY && relay != null ? relay.name() : null,
-                        peer.daemon() == Daemon.RELAY
-                                && relay != null
-                                && !relay.peer().equals(peer.peer()),
-                        peer.daemon() == Daemon.RELAY
-                                && standing.stream()
-                                        .anyMatch(each ->
-                                                each.remoteAddress().equals(OverTcp.door(peer))));
-        return new PeerPath(
-                peer.name(),
-                state,
-                way,
-                standing.stream().map(Association::id).toList(),
-                standing.stream().flatMap(a -> a.children().stream()).map(c -> c.id()).toList(),
-                now,
-                course);
-    }
-
-    private static Way wayOf(PeerPlan peer, boolean stands, boolean carries, boolean relayUp) {
-        return switch (peer.daemon()) {
-            case RELAY -> stands ? Way.DIRECT : Way.NONE;
-            case DIRECT -> {
-                if (carries) {
-                    yield peer.via() == PeerPlan.Via.LAN ? Way.LAN : Way.DIRECT;
-                }
-                yield relayUp ? Way.RELAY : Way.NONE;
-            }
-        };
     }
 }

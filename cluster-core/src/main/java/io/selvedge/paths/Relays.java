@@ -9,22 +9,24 @@ import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.PeerPlan.Daemon;
 import io.selvedge.plan.Plan;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who relays for a node: its connector, the best of several, or, when none is left, an edge that is
- * trusted with it (N5, N7). Owned by one thread; times are milliseconds of a clock that never
- * jumps.
+ * Which connector relays for a node: the best of several (N7). Owned by one thread; times are
+ * milliseconds of a clock that never jumps.
  */
 final class Relays {
     private final Failover failover = new Failover();
     private final Handover handover = new Handover();
-    private final Transits edges = new Transits();
+
     private List<PeerPlan> connectors = List.of();
     private @Nullable PeerPlan connector;
     private boolean stranded;
+    private Map<String, Long> heard = Map.of();
 
     /** Sees to the connectors; {@code silent} are the peers whose tunnels answer nothing. */
     void step(
@@ -59,7 +61,28 @@ final class Relays {
                                 .findFirst()
                                 .orElse(null)
                         : failover.carrier();
-        stranded = connector == null || silent.contains(connector.address());
+        judge(observed, silent);
+    }
+
+    /**
+     * A tunnel that ends is silent no more, so it takes a packet to tell that a connector is back.
+     */
+    private void judge(Observed observed, Set<IpAddress> silent) {
+        var before = heard;
+        heard =
+                connectors.stream()
+                        .collect(
+                                Collectors.toMap(
+                                        PeerPlan::name,
+                                        peer ->
+                                                Tunnels.with(peer, observed)
+                                                        .packets(Association.Child::packetsIn)));
+        if (connector == null || silent.contains(connector.address())) {
+            stranded = true;
+        } else if (heard.getOrDefault(connector.name(), 0L)
+                > before.getOrDefault(connector.name(), 0L)) {
+            stranded = false;
+        }
     }
 
     /** Nodes come to a connector, whatever others it goes to itself. */
@@ -76,22 +99,6 @@ final class Relays {
         return transit != null && transit.local().equals(transit.remote());
     }
 
-    /** Sees to the edges that relay, among those whose direct paths carry. */
-    void stepEdges(
-            Plan plan,
-            Observed observed,
-            Set<String> carrying,
-            long now,
-            List<PathAction> actions) {
-        var willing =
-                plan.peers().values().stream()
-                        .filter(peer -> peer.detours().relays() && carrying.contains(peer.name()))
-                        .toList();
-        edges.look(willing, plan, observed, now);
-        edges.widen(willing, observed, _ -> true, now, actions);
-        edges.choose(willing, now, actions);
-    }
-
     /** Best first; none on a connector. */
     List<PeerPlan> connectors() {
         return connectors;
@@ -102,9 +109,9 @@ final class Relays {
         return connector;
     }
 
-    /** The edge that relays now; null while a connector answers, or no edge would. */
-    @Nullable PeerPlan edge() {
-        return stranded ? edges.carrier() : null;
+    /** Whether no connector answers. */
+    boolean isStranded() {
+        return stranded;
     }
 
     Failover failover() {
@@ -112,6 +119,6 @@ final class Relays {
     }
 
     boolean isSettled() {
-        return failover.isSettled() && edges.isSettled();
+        return failover.isSettled();
     }
 }

@@ -37,6 +37,7 @@ final class UdpWatch {
     private final KnockLog answers = new KnockLog();
     private final SortedSet<Knock> knocks = new TreeSet<>();
     private final Map<Knock, Knock> doors = new HashMap<>();
+    private final Set<IpAddress> uplinks = new HashSet<>();
 
     void answered(Knock knock, long now) {
         if (knocks.contains(knock)) {
@@ -51,6 +52,7 @@ final class UdpWatch {
         var doubtful = new HashSet<Subject>();
         knocks.clear();
         doors.clear();
+        uplinks.clear();
         for (var peer : connectors) {
             var connection = peer.overUdp();
             if (peer.detours().tcpPort() == 0
@@ -65,6 +67,9 @@ final class UdpWatch {
                             .toList();
             var door = new Knock(OverTcp.door(peer), OverTcp.PORT);
             doors.put(door, new Knock(address, peer.detours().tcpPort()));
+            if (connection.localAddress() != null) {
+                uplinks.add(connection.localAddress());
+            }
             if (peer.detours().overUdp() != null) {
                 knocks.addAll(udp);
                 if (udp.stream().anyMatch(each -> !answers.decides(each, SPAN_MILLIS, now))) {
@@ -101,6 +106,11 @@ final class UdpWatch {
             turns.put(peer.peer(), (now - since) / TURN_MILLIS);
         }
         return all.get(Math.floorMod(turns.getOrDefault(peer.peer(), 0L), all.size()));
+    }
+
+    /** From where the streams of {@link #doors} are to come. */
+    Set<IpAddress> uplinks() {
+        return uplinks;
     }
 
     SortedSet<Knock> knocks() {

@@ -140,7 +140,7 @@ public final class Fabrics {
 
     /** The same fabric, where an edge is a second connector, and all take TCP at 443. */
     public static List<Statement> withConnector(int number, List<Statement> statements) {
-        return statements.stream()
+        return withRoles(number, List.of(Role.AGENT, Role.CONNECTOR), statements).stream()
                 .map(said ->
                         new Statement(
                                 said.header(),
@@ -159,24 +159,34 @@ public final class Fabrics {
                                                 was.cloud(),
                                                 new ConnectorPorts(0, 443, was.ports().workers()));
                                     }
-                                    case Payload.NodeGrant was
-                                            when said.header().subject().equals(subject(number)) ->
-                                            new Payload.NodeGrant(
-                                                    was.name(),
-                                                    new TreeSet<>(
-                                                            List.of(Role.AGENT, Role.CONNECTOR)),
-                                                    was.site(),
-                                                    "",
-                                                    "",
-                                                    was.fabricAddress(),
-                                                    was.podCidrs(),
-                                                    was.publicAddresses(),
-                                                    was.communities(),
-                                                    was.backbone(),
-                                                    was.recordKey(),
-                                                    was.ikeKey());
                                     default -> said.payload();
                                 }))
+                .toList();
+    }
+
+    /** The same fabric, in which a node has other roles. */
+    public static List<Statement> withRoles(
+            int number, List<Role> roles, List<Statement> statements) {
+        return statements.stream()
+                .map(said ->
+                        said.payload() instanceof Payload.NodeGrant was
+                                        && said.header().subject().equals(subject(number))
+                                ? new Statement(
+                                        said.header(),
+                                        new Payload.NodeGrant(
+                                                was.name(),
+                                                new TreeSet<>(roles),
+                                                was.site(),
+                                                "",
+                                                "",
+                                                was.fabricAddress(),
+                                                was.podCidrs(),
+                                                was.publicAddresses(),
+                                                was.communities(),
+                                                was.backbone(),
+                                                was.recordKey(),
+                                                was.ikeKey()))
+                                : said)
                 .toList();
     }
 

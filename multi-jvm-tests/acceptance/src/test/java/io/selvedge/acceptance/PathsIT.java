@@ -285,6 +285,7 @@ class PathsIT {
                             .command(List.of("ping", "-c1", "-W1", lab.podAddress("edge6-a")));
             assertThat(Exec.run(stranger, "").code()).isNotZero();
             remapEdge2(16_500);
+            relaysPastADeadTunnel();
         } finally {
             lab.healAll();
         }
@@ -342,6 +343,22 @@ class PathsIT {
     }
 
     /** Has the carrier's NAT take another port, and waits for the holes by that one. */
+    private void relaysPastADeadTunnel() {
+        try (var pinger = fabric.ping("edge1", "edge2")) {
+            LabUnderTest.untilAnswered(List.of(pinger), SOON);
+            fabric.lab().cut(Cut.of("edge1", "edge2"));
+            until(
+                    "edge4 relays past the cut",
+                    () ->
+                            way("edge1", "edge2").equals("relay (edge4)")
+                                    && way("edge2", "edge1").equals("relay (edge4)"));
+            LabUnderTest.untilAnswered(List.of(pinger), SOON);
+            fabric.figure("no connector, and a direct tunnel dies: " + LabUnderTest.stop(pinger));
+        }
+        assertThat(Stream.of("edge1", "edge2").map(fabric::log))
+                .allMatch(log -> log.contains("silent, while an edge that relays answers"));
+    }
+
     private void remapEdge2(int port) {
         // In a zone of its own it has forgotten all.
         Exec.must(

@@ -41,7 +41,7 @@ record Verdicts(
     private static final Fault NO_TUNNEL =
             new Fault(
                     Step.TUNNEL,
-                    "no tunnel stands: see that the peer runs, and that UDP 500 and 4500 pass between the two");
+                    "no tunnel stands: see that the peer runs, and that UDP 500 and 4500 (or the port of its public address) pass between the two");
     private static final Fault NO_SHORTCUT =
             Diagnosis.detour("selvedge doctor on the peer's machine may tell why");
 

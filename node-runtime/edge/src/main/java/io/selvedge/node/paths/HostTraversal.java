@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
+import io.selvedge.model.IpAddress;
 import io.selvedge.node.status.Faults;
 import io.selvedge.paths.Errands;
 import io.selvedge.paths.Knock;
@@ -12,6 +13,7 @@ import io.selvedge.plan.OverTcp;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +27,7 @@ public final class HostTraversal implements Traversal {
     private final Map<Knock, LoopbackDoor> doors = new HashMap<>();
     private @Nullable SharedPort shared;
     private boolean wanted;
+    private Set<IpAddress> uplinks = Set.of();
     private @Nullable TcpEntrance entrance;
 
     /**
@@ -44,6 +47,10 @@ public final class HostTraversal implements Traversal {
     @Override
     public void keep(Errands errands) {
         stun.answer(errands.askers());
+        if (!uplinks.equals(errands.uplinks())) {
+            uplinks = errands.uplinks();
+            doors.values().forEach(LoopbackDoor::endStreams);
+        }
         attempt("doors", "UDP port %d of loopback", OverTcp.PORT, () -> keep(errands.doors()));
         attempt(
                 "tcp",

@@ -95,9 +95,14 @@ final class LoopbackDoor implements Closeable {
         }
     }
 
+    /** A stream keeps the uplink that it began by; the next ones go as the routes lead now. */
+    void endStreams() {
+        streams.forEach(IkeStream::close);
+    }
+
     @Override
     public void close() {
         UdpChannels.close(door);
-        streams.forEach(IkeStream::close);
+        endStreams();
     }
 }

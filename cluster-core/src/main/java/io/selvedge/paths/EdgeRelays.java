@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.paths;
+
+import io.selvedge.plan.PeerPlan;
+import io.selvedge.plan.Plan;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The edges that relay for a node while no connector answers (N5). Their tunnels lie in one daemon
+ * with the direct ones, which select more closely: so a direct tunnel that is silent has to end
+ * before a relay gets its packets. Owned by one thread; times are milliseconds of a clock that
+ * never jumps.
+ */
+final class EdgeRelays {
+    /** Until then the other end may not have the routes for its answers. */
+    static final Duration YOUNG = Duration.ofSeconds(4);
+
+    private final Transits transits = new Transits();
+    private final ProbeLog probes;
+    private List<PeerPlan> willing = List.of();
+
+    EdgeRelays(ProbeLog probes) {
+        this.probes = probes;
+    }
+
+    /** Sees to those that are willing, among the peers whose direct paths carry. */
+    void step(
+            Plan plan,
+            Observed observed,
+            Set<String> carrying,
+            long now,
+            List<PathAction> actions) {
+        willing =
+                plan.peers().values().stream()
+                        .filter(peer -> peer.detours().relays() && carrying.contains(peer.name()))
+                        .toList();
+        transits.look(willing, plan, observed, now);
+        transits.widen(willing, observed, _ -> true, now, actions);
+        transits.choose(willing, now, actions);
+    }
+
+    /** Ends what is in their way, and gives the one that relays; null where none would. */
+    @Nullable PeerPlan takeOver(Plan plan, Observed observed, long now, List<PathAction> actions) {
+        for (var peer : plan.peers().values()) {
+            var tunnels = Tunnels.with(peer, observed);
+            if (!peer.detours().byEdge().isEmpty()
+                    && tunnels.stand()
+                    && tunnels.all().allMatch(each -> each.age().compareTo(YOUNG) >= 0)
+                    && isSilent(peer, now)) {
+                tunnels.all()
+                        .map(each ->
+                                TunnelKeeping.terminate(
+                                        peer.daemon(),
+                                        each,
+                                        "silent, while an edge that relays answers"))
+                        .forEach(actions::add);
+            }
+        }
+        return transits.carrier();
+    }
+
+    private boolean isSilent(PeerPlan peer, long now) {
+        return willing.stream()
+                .filter(transits::stands)
+                .anyMatch(relay -> probes.isSilent(peer.address(), relay.address(), now));
+    }
+
+    boolean isSettled() {
+        return transits.isSettled();
+    }
+}
