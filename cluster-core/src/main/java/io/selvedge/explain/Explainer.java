@@ -144,8 +144,19 @@ public final class Explainer {
                 List.of(here.record(), there.record()));
         if (community() && path()) {
             ike();
-            step(Link.FILTER, Step.FIREWALL, "filter", "no firewall here drops the probes");
-            step(Link.ROUTE, Step.ROUTE, "routes", routes());
+            var allowed = allowance();
+            step(
+                    Link.FILTER,
+                    Step.FIREWALL,
+                    "filter",
+                    new Reason(
+                            "no firewall here drops the probes",
+                            allowed == null ? List.of() : allowed.records()));
+            step(
+                    Link.ROUTE,
+                    Step.ROUTE,
+                    "routes",
+                    new Reason(routes(), carrier().reason().records()));
             probes();
         }
         return new Explanation(name(here), name(there), links);
@@ -311,15 +322,15 @@ public final class Explainer {
     }
 
     /** A step on this machine: broken when packets were seen to end there. */
-    private void step(Link link, Step step, String part, String well) {
+    private void step(Link link, Step step, String part, Reason well) {
         var fault = fault();
         var own = now.faults().get(part);
         if (fault != null && fault.step() == step) {
-            broken(link, fault.words(), List.of(), "");
+            broken(link, fault.words(), well.records(), "");
         } else if (own != null) {
-            add(link, carries() ? State.WEAK : State.BROKEN, own, List.of(), "");
+            add(link, carries() ? State.WEAK : State.BROKEN, own, well.records(), "");
         } else {
-            holds(link, well, List.of());
+            holds(link, well.rule(), well.records());
         }
     }
 

@@ -62,6 +62,10 @@ class ExplainerTest {
                 .asString()
                 .startsWith("Community beijing/community:line@");
         assertThat(reached(explanation, Link.ROUTE).says()).contains("10.244.2.0/24 dev ipsec1");
+        assertThat(explanation.links())
+                .filteredOn(link -> link.records().isEmpty())
+                .extracting(Reached::link)
+                .containsExactly(Link.PROBES);
         assertThat(reached(explanation, Link.PATH).says())
                 .as("the same from both ends, so it names them")
                 .contains("node2 is reachable at ", "; node1 is behind NAT");
