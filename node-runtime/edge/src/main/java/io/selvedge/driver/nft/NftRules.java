@@ -7,6 +7,7 @@ import io.selvedge.plan.NodeDefaults;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -70,13 +71,13 @@ final class NftRules {
         rules.spoof();
         rules.backstop();
         rules.masquerade();
-        rules.clamp();
         rules.standIn();
         return rules.text.toString();
     }
 
     private void hooks() {
-        var forward = new ArrayList<>(List.of(family("IP saddr . IP daddr @pairsN accept")));
+        var forward = new ArrayList<>(List.of(clamp()));
+        families("IP saddr . IP daddr @pairsN accept", forward);
         families("oifname != " + inside + " IP saddr @ownN IP daddr @lanN accept", forward);
         families(
                 "iifname != "
@@ -278,15 +279,11 @@ final class NftRules {
 
     /** Before any translation: who may claim a protected address, by where the packet came from. */
     private void spoof() {
-        var lines = new ArrayList<String>();
-        skeleton.tunnelDevices()
-                .forEach(each ->
-                        lines.add("iifname \"%s\" goto spoof_tunnel".formatted(device(each))));
+        var lines =
+                new ArrayList<>(byName("iifname", skeleton.tunnelDevices(), "goto spoof_tunnel"));
         lines.addAll(outside("", "daddr", "saddr"));
+        lines.addAll(byName("iifname", skeleton.localDevices(), "goto spoof_local"));
         lines.add("iifname \"lo\" accept");
-        if (!skeleton.localDevices().isEmpty()) {
-            lines.add("iifname " + local + " goto spoof_local");
-        }
         lines.add("jump near");
         families("IP saddr @cloudN IP daddr @openN fib saddr . iif oif exists accept", lines);
 
@@ -305,8 +302,9 @@ final class NftRules {
         }
         chain("spoof_tunnel", "", tunnelled.toArray(String[]::new));
         var locals = new ArrayList<String>();
+        families("IP saddr @ownN accept", locals);
         for (var set : PROTECTED) {
-            var claimed = "IP saddr != @ownN IP saddr @" + set.in("N");
+            var claimed = "IP saddr @" + set.in("N");
             families(claimed + " counter name \"spoof_dropped\" drop", locals);
         }
         chain("spoof_local", "", locals.toArray(String[]::new));
@@ -320,6 +318,7 @@ final class NftRules {
     private void backstop() {
         var lines = outside("", "daddr");
         families("IP daddr @servicesN counter name \"service_dropped\" drop", lines);
+        lines.addAll(byName("oifname", skeleton.localDevices(), "accept"));
         if (XFRM) {
             lines.add(
                     "oifname %s meta mark set meta mark | %s accept"
@@ -353,13 +352,9 @@ final class NftRules {
     /**
      * TCP learns from its first packet what passes the tunnel, whether or not ICMP comes through.
      */
-    private void clamp() {
-        chain(
-                "clamp",
-                "type filter hook forward priority mangle; policy accept;",
-                "tcp flags syn oifname "
-                        + names(skeleton.tunnelDevices())
-                        + " tcp option maxseg size set rt mtu");
+    private String clamp() {
+        return "tcp flags syn oifname %s tcp option maxseg size set rt mtu"
+                .formatted(names(skeleton.tunnelDevices()));
     }
 
     /**
@@ -371,6 +366,7 @@ final class NftRules {
         chain(
                 "stand_in",
                 "type filter hook output priority raw; policy accept;",
+                "udp sport != %d accept".formatted(NodeDefaults.STAND_IN_PORT),
                 "%s %s udp sport set 4500".formatted(from, stun("0x0001")),
                 from + " udp length 9 @th,64,8 0xff udp sport set 4500");
     }
@@ -378,6 +374,13 @@ final class NftRules {
     /** A STUN message of a type, by that and the magic cookie (RFC 8489, 5). */
     private static String stun(String type) {
         return "@th,64,16 %s @th,96,32 0x2112a442".formatted(type);
+    }
+
+    /** For the way that all packets take: a name in a rule costs less than one in a set. */
+    private static List<String> byName(String side, Collection<String> devices, String verdict) {
+        return devices.stream()
+                .map(each -> "%s \"%s\" %s".formatted(side, device(each), verdict))
+                .toList();
     }
 
     private static String unprotected(String side) {

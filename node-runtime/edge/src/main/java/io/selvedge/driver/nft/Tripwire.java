@@ -6,8 +6,10 @@ import io.selvedge.driver.Commands;
 import io.selvedge.plan.NodeDefaults;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,11 +27,13 @@ public enum Tripwire {
             	type filter hook forward priority mangle; policy accept;
             	tcp flags & (syn | ack) == syn oifname TUNNELS ct state new ct status confirmed quota name "first"
             }
-            """),
+            """,
+            List.of()),
 
     /**
      * A ping is to be relayed from tunnel to tunnel, and the last of its ends never left. From then
-     * on these are traced, until one does.
+     * on these are traced, until one does. Not before: while any rule may trace, the kernel
+     * prepares for it in every chain of the machine.
      */
     UNRELAYED(
             "selvedge-unrelayed",
@@ -37,7 +41,6 @@ public enum Tripwire {
             set stuck4 { type ipv4_addr . ipv4_addr; flags dynamic; timeout 1m; size 1024; }
             set stuck6 { type ipv6_addr . ipv6_addr; flags dynamic; timeout 1m; size 1024; }
             chain stuck {
-            	limit rate 10/second meta nftrace set 1
             	quota name "first"
             }
             chain relayed {
@@ -56,7 +59,8 @@ public enum Tripwire {
             	icmp type echo-request delete @stuck4 { ip saddr . ip daddr }
             	icmpv6 type echo-request delete @stuck6 { ip6 saddr . ip6 daddr }
             }
-            """);
+            """,
+            List.of("stuck limit rate 10/second meta nftrace set 1"));
 
     private static final Logger LOG = LoggerFactory.getLogger(Tripwire.class);
 
@@ -69,7 +73,14 @@ public enum Tripwire {
     private final String name;
     private final String chains;
 
-    Tripwire(String name, String chains) {
+    /** The script of the rules that come once it has tripped. */
+    private final String tripped;
+
+    Tripwire(String name, String chains, List<String> tripped) {
+        this.tripped =
+                tripped.stream()
+                        .map(rule -> "insert rule inet %s %s\n".formatted(name, rule))
+                        .collect(Collectors.joining());
         this.name = name;
         this.chains = chains;
     }
@@ -117,6 +128,9 @@ public enum Tripwire {
 
         private void tell() {
             try {
+                if (!tripped.isEmpty()) {
+                    load(tripped);
+                }
                 listener.run();
             } finally {
                 tells.set(false);
@@ -152,6 +166,10 @@ public enum Tripwire {
                     %2$s}
                     """
                             .formatted(table(), chains.replace("TUNNELS", tunnels));
+            load(script);
+        }
+
+        private void load(String script) {
             try {
                 commands.run(script, "nft", "-f", "-");
             } catch (IOException failed) {
