@@ -81,10 +81,19 @@ public final class Rollout {
                         : forecast.concerned();
         concerned.retainAll(
                 draft.place().registered().without(draft.wanted().intent()).nodes().keySet());
+        var behindBefore = awaited.nodes();
         awaited.keep(concerned, concerned);
         draft.make();
         long deadline = System.nanoTime() + patience.toNanos();
-        var problems = awaitAuthority(draft, wanted, known, deadline);
+        List<String> problems;
+        try {
+            problems = awaitAuthority(draft, wanted, known, deadline);
+        } catch (CommandException failed) {
+            if (failed.code() == ExitCode.REFUSED) {
+                awaited.keep(concerned, behindBefore);
+            }
+            throw failed;
+        }
         awaitNodes(concerned, awaited, wanted, deadline);
         int nodes = concerned.size();
         return new Outcome(

@@ -149,6 +149,7 @@ class RolloutTest {
         statuses.add(status("", "more.yaml:3:1: not with me; go"));
         refused(Draft.of(place, other, null), ExitCode.REFUSED, "not with me");
         assertThat(demo.manifests().resolve("more.yaml")).doesNotExist();
+        assertThat(place.folders().awaited()).isEmptyFile();
     }
 
     @Test
