@@ -2,10 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths;
 
+import io.selvedge.model.IpAddress;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +22,15 @@ final class EdgeRelays {
     /** Until then the other end may not have the routes for its answers. */
     static final Duration YOUNG = Duration.ofSeconds(4);
 
+    /**
+     * Before it is begun anew: where IKE passes and ESP does not, each new one takes the packets
+     * again.
+     */
+    static final long REST_MIN_MILLIS = 5_000;
+
+    private static final long REST_MAX_MILLIS = 120_000;
+
+    private final Map<IpAddress, Attempt> rests = new HashMap<>();
     private final Transits transits = new Transits();
     private final ProbeLog probes;
     private List<PeerPlan> willing = List.of();
@@ -41,16 +53,31 @@ final class EdgeRelays {
         transits.look(willing, plan, observed, now);
         transits.widen(willing, observed, _ -> true, now, actions);
         transits.choose(willing, now, actions);
+        rests.keySet().removeIf(peer -> transits.carrier() == null || probes.answers(peer, now));
     }
 
-    /** Ends what is in their way, and gives the one that relays; null where none would. */
-    @Nullable PeerPlan takeOver(Plan plan, Observed observed, long now, List<PathAction> actions) {
+    /**
+     * Ends what is in their way, and gives the one that relays; null where none would.
+     *
+     * @param asked the peers that this end goes on probing; the others say nothing by their silence
+     */
+    @Nullable PeerPlan takeOver(
+            Plan plan,
+            Observed observed,
+            Set<IpAddress> asked,
+            long now,
+            List<PathAction> actions) {
         for (var peer : plan.peers().values()) {
             var tunnels = Tunnels.with(peer, observed);
             if (!peer.detours().byEdge().isEmpty()
                     && tunnels.stand()
                     && tunnels.all().allMatch(each -> each.age().compareTo(YOUNG) >= 0)
+                    && asked.contains(peer.address())
+                    && probes.isAskedInVain(peer.address())
                     && isSilent(peer, now)) {
+                rests.compute(
+                        peer.address(),
+                        (_, last) -> Attempt.after(last, now, REST_MIN_MILLIS, REST_MAX_MILLIS));
                 tunnels.all()
                         .map(each ->
                                 TunnelKeeping.terminate(
@@ -67,6 +94,11 @@ final class EdgeRelays {
         return willing.stream()
                 .filter(transits::stands)
                 .anyMatch(relay -> probes.isSilent(peer.address(), relay.address(), now));
+    }
+
+    /** Whether nothing is to be begun with a peer for now, while an edge relays. */
+    boolean rests(PeerPlan peer, long now) {
+        return !Attempt.isDue(rests.get(peer.address()), now);
     }
 
     boolean isSettled() {

@@ -81,8 +81,9 @@ public final class PathLogic {
         var left = new TreeMap<String, String>();
         var carrying = new HashSet<String>();
         var routes = routes(plan, observed, now, left, carrying);
+        var asked = asking.step(plan, observed, carrying, now);
         edges.step(plan, observed, carrying, now, actions);
-        var edge = relays.isStranded() ? edges.takeOver(plan, observed, now, actions) : null;
+        var edge = relays.isStranded() ? edges.takeOver(plan, observed, asked, now, actions) : null;
         var byEdge = relayByEdge(edge, plan, observed, routes);
         var punches = holes.step(plan, observed, isRelayUp(), now, actions);
         actions.addAll(
@@ -90,10 +91,10 @@ public final class PathLogic {
                         plan,
                         observed,
                         peer -> hasSucceeded(peer, observed, now),
-                        peer -> holes.rests(peer, now),
+                        peer -> holes.rests(peer, now) || (edge != null && edges.rests(peer, now)),
                         now));
         notePaths(plan, observed, carrying, byEdge, now);
-        var asked = asking.step(plan, observed, carrying, now);
+
         var pastWorkers = workers.step(relays.connectors(), observed, unanswering, now);
         var blocked = udp.step(relays.connectors(), observed, unanswering, now);
         blocked.removeAll(workers.answering());

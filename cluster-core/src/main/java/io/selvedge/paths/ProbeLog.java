@@ -65,8 +65,13 @@ public final class ProbeLog {
 
     /** Whether {@code address} was asked in vain while {@code witness} answered several times. */
     boolean isSilent(IpAddress address, IpAddress witness, long now) {
-        boolean asked = inVain.getOrDefault(address, 0) >= IN_VAIN;
-        return missed(address, witness, now) >= (asked ? MISSES : MISSES_UNTOLD);
+
+        return missed(address, witness, now) >= (isAskedInVain(address) ? MISSES : MISSES_UNTOLD);
+    }
+
+    /** Whether probes have timed out since its last answer. */
+    boolean isAskedInVain(IpAddress address) {
+        return inVain.getOrDefault(address, 0) >= IN_VAIN;
     }
 
     /** How often {@code witness}, who answers now, did so since {@code address} last did. */

@@ -78,7 +78,11 @@ public record WayOut(
             var daemon = peer.daemon() == PeerPlan.Daemon.RELAY ? relay : direct;
             var former = peer.connection() == null ? null : daemon.remove(peer.connection().key());
             var connection = steered(peer);
-            if (spent) {
+            // What no uplink that is taken reaches, the host would route by a barred one.
+            if (spent
+                    || (!barred.isEmpty()
+                            && connection != null
+                            && connection.localAddress() == null)) {
                 peers.remove(peer.peer());
             } else if (former != null && connection != null) {
                 daemon.put(connection.key(), new Planned<>(connection, former.reason()));

@@ -46,6 +46,25 @@ class LastWaysTest {
     void n5_aSilentTunnelMakesWayForTheEdgeThatRelays() {
         assertThat(ended(play(List.of(2, 3), List.of(2, 3)))).isEmpty();
         assertThat(ended(play(List.of(2, 3), List.of(3)))).containsOnly(peer(2).name());
+
+        assertThat(play(List.of(3), List.of(3)))
+                .extracting(PathAction::peer)
+                .doesNotContain(peer(2).name());
+        assertThat(play(List.of(0, 3), List.of(0, 3)))
+                .extracting(PathAction::peer)
+                .contains(peer(2).name());
+    }
+
+    @Test
+    void n5_whoIsNotProbedIsNotSilent() {
+        var _ = play(List.of(2, 3), List.of(2, 3));
+        for (int round = 0; round < 2 * ProbeLog.MISSES_UNTOLD; round++) {
+            now += 2_000;
+            probes.answered(peer(3).address(), now);
+            var steps =
+                    logic.step(plan, seen(Stream.of(standing(2, true), standing(3, true))), now);
+            assertThat(ended(steps.actions())).isEmpty();
+        }
     }
 
     @Test

@@ -78,6 +78,12 @@ class WayOutTest {
     }
 
     @Test
+    void o9_whomASpentUplinkAloneReachesIsNotTried() {
+        var way = new WayOut(List.of(V6), List.of(V4, V6), null, false, List.of(V4.address()));
+        assertThat(way.of(plan, HostNetwork.UNKNOWN).peers()).containsOnlyKeys(subject(2));
+    }
+
+    @Test
     void n10_nat64IsForWhatNoRouteLeadsTo() {
         var way = new WayOut(List.of(V6), List.of(), WELL_KNOWN, false, List.of());
         var near =
