@@ -65,7 +65,6 @@ public final class ProbeLog {
 
     /** Whether {@code address} was asked in vain while {@code witness} answered several times. */
     boolean isSilent(IpAddress address, IpAddress witness, long now) {
-
         return missed(address, witness, now) >= (isAskedInVain(address) ? MISSES : MISSES_UNTOLD);
     }
 
