@@ -67,13 +67,10 @@ public final class Rollout {
     /** Does it; a {@link CommandException} says who refuses it, or lags behind. */
     public Outcome make(Draft draft) throws IOException, InterruptedException {
         var wanted = WantedId.of(draft.wanted().good());
-        if (!patience.isPositive()) {
-            draft.make();
-            return new Outcome(
-                    wanted, "the manifests are in place, and nobody was waited for", List.of());
-        }
+
         var forecast = draft.forecast();
-        var known = Set.copyOf(onlooker.status().texts("problems"));
+        Set<String> known =
+                patience.isPositive() ? Set.copyOf(onlooker.status().texts("problems")) : Set.of();
         var awaited = new Awaited(draft.place().folders().awaited());
         var concerned =
                 forecast.concerned().isEmpty() && draft.edits().isEmpty()
@@ -84,6 +81,10 @@ public final class Rollout {
         var behindBefore = awaited.nodes();
         awaited.keep(concerned, concerned);
         draft.make();
+        if (!patience.isPositive()) {
+            return new Outcome(
+                    wanted, "the manifests are in place, and nobody was waited for", List.of());
+        }
         long deadline = System.nanoTime() + patience.toNanos();
         List<String> problems;
         try {

@@ -191,6 +191,9 @@ class RolloutTest {
 
         assertThat(outcome.says()).contains("nobody was waited for");
         assertThat(demo.manifests().resolve("communities.yaml")).doesNotExist();
+        assertThat(new Awaited(place.folders().awaited()).nodes())
+                .as("by the next that waits")
+                .contains("edge1");
     }
 
     private void refused(Draft draft, ExitCode code, String says) {
