@@ -40,7 +40,7 @@ final class DiffCommand implements Callable<Integer> {
     @Parameters(
             arity = "0..1",
             paramLabel = "PATH",
-            description = "What would be applied: a file, or a folder of such.")
+            description = "What would be applied: a file, a folder of such, or -.")
     private @Nullable Path path;
 
     @Option(

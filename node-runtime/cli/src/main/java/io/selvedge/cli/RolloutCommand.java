@@ -2,10 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.command.CommandException;
 import io.selvedge.command.DoneAndNext;
 import io.selvedge.command.ExitCode;
 import io.selvedge.command.Span;
 import io.selvedge.rollout.Draft;
+import io.selvedge.rollout.ManifestsPlace;
 import io.selvedge.rollout.Onlooker;
 import io.selvedge.rollout.Rollout;
 import java.io.IOException;
@@ -34,12 +36,14 @@ abstract sealed class RolloutCommand implements Callable<Integer> {
             description = "How long to wait for the nodes; 0 for none (default: ${DEFAULT-VALUE}).")
     private Duration timeout = Duration.ZERO;
 
-    final int make(@Nullable Path put, @Nullable String remove)
-            throws IOException, InterruptedException {
+    abstract Draft draft(ManifestsPlace place) throws IOException;
+
+    @Override
+    public final Integer call() throws IOException, InterruptedException {
         var place = manifests.place();
         var line = spec.commandLine();
         var rollout = new Rollout(Onlooker.on(place.socket()), timeout, line.getErr());
-        var draft = Draft.of(place, put, remove);
+        var draft = draft(place);
         var outcome = rollout.make(draft);
         var next = new ArrayList<>(draft.edits());
         next.addAll(draft.notes());
@@ -59,6 +63,7 @@ abstract sealed class RolloutCommand implements Callable<Integer> {
             },
             footer = {
                 "  selvedge apply -f communities.yaml",
+                "  kubectl get nodes -o yaml | selvedge apply -f -",
                 "  selvedge apply -f manifests --config /etc/selvedge/node.conf --timeout 2m"
             })
     static final class Apply extends RolloutCommand {
@@ -67,13 +72,13 @@ abstract sealed class RolloutCommand implements Callable<Integer> {
                 required = true,
                 paramLabel = "PATH",
                 description =
-                        "A file, in place of that of its name, or a folder of such; what another file declares"
+                        "A file, in place of that of its name, a folder of such, or - (standard input); what another file declares"
                                 + " already is replaced there.")
         private Path path = Path.of("");
 
         @Override
-        public Integer call() throws IOException, InterruptedException {
-            return make(path, null);
+        Draft draft(ManifestsPlace place) throws IOException {
+            return Draft.of(place, path, null);
         }
     }
 
@@ -84,15 +89,31 @@ abstract sealed class RolloutCommand implements Callable<Integer> {
                     "Take manifests from the authority, and wait until all nodes concerned follow.",
             footer = {
                 "  selvedge delete communities.yaml",
+                "  selvedge delete -f line-3.yaml",
                 "  selvedge delete community/line-1 --timeout 2m"
             })
     static final class Delete extends RolloutCommand {
-        @Parameters(paramLabel = "NAME", description = "A file, or one object as KIND/NAME.")
-        private String name = "";
+        @Parameters(
+                arity = "0..1",
+                paramLabel = "NAME",
+                description = "A file of the authority's, or one object as KIND/NAME.")
+        private @Nullable String name;
+
+        @Option(
+                names = {"-f", "--file"},
+                paramLabel = "PATH",
+                description =
+                        "The objects of a file, a folder or - (standard input), wherever they stand.")
+        private @Nullable Path path;
 
         @Override
-        public Integer call() throws IOException, InterruptedException {
-            return make(null, name);
+        Draft draft(ManifestsPlace place) throws IOException {
+            if ((name == null) == (path == null)) {
+                throw new CommandException(
+                        ExitCode.USAGE,
+                        "name what is to go: KIND/NAME, a file of the authority's, or -f PATH");
+            }
+            return path == null ? Draft.of(place, null, name) : Draft.without(place, path);
         }
     }
 }

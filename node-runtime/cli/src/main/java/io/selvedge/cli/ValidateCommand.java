@@ -34,7 +34,7 @@ final class ValidateCommand implements Callable<Integer> {
     @Parameters(
             arity = "0..1",
             paramLabel = "PATH",
-            description = "A file or a folder; without it, what the authority reads now.")
+            description = "A file, a folder, or -; without it, what the authority reads now.")
     private @Nullable Path path;
 
     @Override

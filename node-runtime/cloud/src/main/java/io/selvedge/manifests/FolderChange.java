@@ -5,6 +5,7 @@ package io.selvedge.manifests;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.file.BoundedFile;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -56,6 +57,15 @@ public record FolderChange(SortedMap<String, byte[]> put, SortedSet<String> remo
         return put(name, BoundedFile.read(path, YamlField.LENGTH_MAX));
     }
 
+    /** All of a stream, unless it is longer than a file may be. */
+    public static byte[] content(InputStream in) throws IOException {
+        var bytes = in.readNBytes(YamlField.LENGTH_MAX + 1);
+        if (bytes.length > YamlField.LENGTH_MAX) {
+            throw new IOException(tooLong("the input"));
+        }
+        return bytes;
+    }
+
     public static FolderChange put(String file, byte[] content) {
         return new FolderChange(new TreeMap<>(Map.of(file, content)), new TreeSet<>());
     }
@@ -64,7 +74,7 @@ public record FolderChange(SortedMap<String, byte[]> put, SortedSet<String> remo
         return new FolderChange(new TreeMap<>(), new TreeSet<>(List.of(file)));
     }
 
-    private static String tooLong(Path file) {
+    private static String tooLong(Object file) {
         return "%s is longer than %d MiB: make several files of it"
                 .formatted(file, YamlField.LENGTH_MAX >> 20);
     }

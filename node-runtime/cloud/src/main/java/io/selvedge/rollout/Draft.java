@@ -42,20 +42,27 @@ public record Draft(
     /**
      * What somebody wants: one of the two.
      *
-     * @param put a file that is to come, or a folder of such; objects that another file has already
-     *     are replaced there
+     * @param put a file that is to come, a folder of such, or {@code -}; objects that another file
+     *     has already are replaced there
      * @param remove a file that is to go, or one object by {@code KIND/NAME}
      */
     public static Draft of(ManifestsPlace place, @Nullable Path put, @Nullable String remove)
             throws IOException {
         var before = place.manifests().snapshot();
         if (put != null && remove == null) {
-            return of(place, before, Replacement.of(FolderChange.putting(put), before));
+            return of(place, before, Replacement.of(GivenManifests.of(put, before), before));
         }
         if (put == null && remove != null) {
             return of(place, before, Removal.of(remove, before));
         }
         throw new CommandException(ExitCode.USAGE, "name either what is to come or what is to go");
+    }
+
+    /** Without the objects that some manifests name, wherever they stand. */
+    public static Draft without(ManifestsPlace place, Path manifests) throws IOException {
+        var named = GivenManifests.alone(manifests);
+        var before = place.manifests().snapshot();
+        return of(place, before, Removal.ofAll(named, before));
     }
 
     public static Draft of(ManifestsPlace place, FolderChange change) {

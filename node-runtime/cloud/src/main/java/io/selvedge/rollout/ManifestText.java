@@ -8,15 +8,17 @@ import io.selvedge.manifests.FolderSnapshot;
 import io.selvedge.manifests.ManifestReader;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
+import java.util.Collection;
 import java.util.List;
-import java.util.regex.Pattern;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** A manifest as somebody wrote it, of which documents come and go and the others stay. */
 public record ManifestText(String file, String text) {
-    /** Begins a document, also where it stands in a text over several lines. */
-    private static final Pattern DOCUMENT = Pattern.compile("(?m)^---(?=\\s|$)");
 
     /** What is no text is empty. */
     public static ManifestText of(FolderSnapshot.Whole folder, String file) {
@@ -35,58 +37,71 @@ public record ManifestText(String file, String text) {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    /** Without the document in which a line is. */
+    /** Without the document, or the item of a List, in which a line is. */
     public ManifestText without(int line) {
-        var span = span(line);
-        return new ManifestText(file, text.substring(0, span.from()) + text.substring(span.to()));
+        return without(List.of(line));
     }
 
-    /** With another's document in place of the one in which a line is; comments above it stay. */
+    ManifestText without(Collection<Integer> lines) {
+        var rest = text;
+        int cut = text.length();
+        for (int line : new TreeSet<>(lines).reversed()) {
+            if (ObjectSpan.offset(text, line) < cut) {
+                var span = ObjectSpan.toCut(rest, line);
+                cut = span.from();
+                rest = rest.substring(0, cut) + rest.substring(span.to());
+            }
+        }
+        return new ManifestText(file, rest);
+    }
+
+    /** With another's object in place of the one in which a line is; comments above it stay. */
     ManifestText with(int line, ManifestText other, int otherLine) {
-        var span = span(line);
-        var former = document(line);
-        var news = body(other.document(otherLine));
+        var span = ObjectSpan.of(text, line);
+        var former = span.read(text);
+        var news = body(ObjectSpan.of(other.text, otherLine).read(other.text));
         var mark = former.startsWith("---") ? "---\n" : "";
         var comments = comments(news).isEmpty() ? comments(body(former)) : "";
         var end = news.endsWith("\n") ? "" : "\n";
-        return new ManifestText(
-                file,
-                text.substring(0, span.from())
-                        + mark
-                        + comments
-                        + news
-                        + end
-                        + text.substring(span.to()));
+        return new ManifestText(file, span.write(text, mark + comments + news + end));
     }
 
-    /** Where the object of a key begins, or is wrong; 0 when it is not there. */
-    int line(String key) {
+    /**
+     * Where its objects begin, or are wrong, by key; an empty one where nobody can tell which it
+     * is.
+     */
+    SortedMap<String, Integer> lines() {
         var read = read();
-        return Stream.concat(
-                        read.declarations().stream()
-                                .filter(each -> each.key().equals(key))
-                                .map(each -> each.place().line()),
-                        read.rejections().stream()
-                                .filter(each -> each.key().equals(key))
-                                .map(each -> each.error().line()))
-                .findFirst()
-                .orElse(0);
+        var lines = new TreeMap<String, Integer>();
+        read.declarations().forEach(each -> lines.putIfAbsent(each.key(), each.place().line()));
+        read.rejections().forEach(each -> lines.putIfAbsent(each.key(), each.error().line()));
+        return lines;
     }
 
-    /** What all declare and fail to but the object of this key. */
-    List<Object> saysBut(String key) {
+    Set<String> keys() {
+        return lines().keySet();
+    }
+
+    /** Whether it has objects, and each is surely one of these. */
+    boolean hasNoneBut(Set<String> others) {
+        var keys = keys();
+        return !keys.isEmpty() && !keys.contains("") && others.containsAll(keys);
+    }
+
+    /** What all declare and fail to but the objects of these keys. */
+    List<Object> saysBut(Set<String> keys) {
         var read = read();
         return Stream.<Object>concat(
                         read.declarations().stream()
-                                .filter(each -> !each.key().equals(key))
+                                .filter(each -> !keys.contains(each.key()))
                                 .map(ManifestText::said),
                         read.rejections().stream()
                                 .map(Declared.Rejection::key)
-                                .filter(each -> !each.equals(key)))
+                                .filter(each -> !keys.contains(each)))
                 .toList();
     }
 
-    static Object said(Declaration object) {
+    private static Object said(Declaration object) {
         return List.of(object.key(), object.content());
     }
 
@@ -97,11 +112,6 @@ public record ManifestText(String file, String text) {
                         .filter(each -> each.key().equals(object.key()))
                         .toList();
         return same.size() == 1 && same.getFirst().content().equals(object.content());
-    }
-
-    private String document(int line) {
-        var span = span(line);
-        return text.substring(span.from(), span.to());
     }
 
     /** A document without the mark that it begins with. */
@@ -115,23 +125,5 @@ public record ManifestText(String file, String text) {
                 .takeWhile(line -> line.isBlank() || line.startsWith("#"))
                 .map(line -> line + "\n")
                 .collect(Collectors.joining());
-    }
-
-    private record Span(int from, int to) {}
-
-    private Span span(int line) {
-        int at = 0;
-        for (int i = 1; i < line; i++) {
-            at = text.indexOf('\n', at) + 1;
-        }
-        int from = 0;
-        var begins = DOCUMENT.matcher(text);
-        while (begins.find()) {
-            if (begins.start() > at) {
-                return new Span(from, begins.start());
-            }
-            from = begins.start();
-        }
-        return new Span(from, text.length());
     }
 }

@@ -3,15 +3,16 @@
 package io.selvedge.rollout;
 
 import io.selvedge.actors.intent.Declaration;
-import io.selvedge.actors.intent.Declared;
 import io.selvedge.command.CommandException;
 import io.selvedge.command.ExitCode;
 import io.selvedge.manifests.FolderChange;
 import io.selvedge.manifests.FolderSnapshot;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,14 +44,11 @@ final class Removal {
     }
 
     static FolderChange of(String what, FolderSnapshot folder) {
-        if (!(folder instanceof FolderSnapshot.Whole whole)) {
-            throw new CommandException(
-                    ExitCode.FAILED, ((FolderSnapshot.Unreadable) folder).reason());
-        }
+        var whole = whole(folder);
         int slash = what.indexOf('/');
         var kind = slash < 0 ? null : kind(what.substring(0, slash));
         if (kind != null) {
-            return ofObject(Declaration.key(kind, what.substring(slash + 1)), whole);
+            return ofObjects(Set.of(Declaration.key(kind, what.substring(slash + 1))), whole);
         }
         var file = String.valueOf(Path.of(what).getFileName());
         if (!whole.files().containsKey(file) && !whole.tooLong().contains(file)) {
@@ -62,34 +60,72 @@ final class Removal {
         return FolderChange.removing(file);
     }
 
-    private static FolderChange ofObject(String key, FolderSnapshot.Whole folder) {
-        for (var file : folder.files().keySet()) {
-            var text = ManifestText.of(folder, file);
-            var read = text.read();
-            for (var object : read.declarations()) {
-                if (object.key().equals(key)) {
-                    return without(object, text, read);
+    /** Of all objects that some manifests name; what else these say of them does not count. */
+    static FolderChange ofAll(FolderSnapshot.Whole named, FolderSnapshot folder) {
+        var keys = new TreeSet<String>();
+        for (var file : named.files().keySet()) {
+            var text = ManifestText.of(named, file);
+            for (var wrong : text.read().rejections()) {
+                if (wrong.key().isEmpty()) {
+                    throw new CommandException(
+                            ExitCode.REFUSED, "nothing was deleted: " + wrong.error());
                 }
             }
+            keys.addAll(text.keys());
         }
-        throw new CommandException(
-                ExitCode.NOT_FOUND, "no file declares the %s; see: selvedge get".formatted(key));
+        if (keys.isEmpty()) {
+            throw new CommandException(
+                    ExitCode.NOT_FOUND, "these manifests name no object; see: selvedge get");
+        }
+        return ofObjects(keys, whole(folder));
     }
 
-    private static FolderChange without(
-            Declaration object, ManifestText text, Declared.Whole read) {
-        if (read.declarations().size() == 1 && read.rejections().isEmpty()) {
-            return FolderChange.removing(text.file());
+    private static FolderSnapshot.Whole whole(FolderSnapshot folder) {
+        return switch (folder) {
+            case FolderSnapshot.Whole whole -> whole;
+            case FolderSnapshot.Unreadable(var reason) ->
+                    throw new CommandException(ExitCode.FAILED, reason);
+        };
+    }
+
+    /** From each file that has them; of two of one name in one file, the first goes. */
+    private static FolderChange ofObjects(Set<String> keys, FolderSnapshot.Whole folder) {
+        var left = new TreeSet<>(keys);
+        var put = new TreeMap<String, byte[]>();
+        var removed = new TreeSet<String>();
+        for (var file : folder.files().keySet()) {
+            var text = ManifestText.of(folder, file);
+            var here = text.keys();
+            here.retainAll(keys);
+            if (here.isEmpty()) {
+                continue;
+            }
+            left.removeAll(here);
+            if (text.hasNoneBut(here) && text.read().declarations().size() <= here.size()) {
+                removed.add(file);
+            } else {
+                put.put(file, without(here, text).bytes());
+            }
         }
-        var rest = text.without(object.place().line());
-        var others = new ArrayList<>(text.saysBut(""));
-        others.remove(ManifestText.said(object));
-        if (!rest.read().rejections().isEmpty() || !rest.saysBut("").equals(others)) {
+        if (!left.isEmpty()) {
+            throw new CommandException(
+                    ExitCode.NOT_FOUND,
+                    "no file declares the %s; see: selvedge get".formatted(left.first()));
+        }
+        return new FolderChange(put, removed);
+    }
+
+    private static ManifestText without(Set<String> keys, ManifestText text) {
+        var lines = text.lines();
+        lines.keySet().retainAll(keys);
+        var rest = text.without(lines.values());
+        if (!rest.saysBut(keys).equals(text.saysBut(keys))) {
             throw new CommandException(
                     ExitCode.REFUSED,
                     "%s shares its document with others: take it out of %s, line %d, and apply that"
-                            .formatted(object.title(), text.file(), object.place().line()));
+                            .formatted(
+                                    lines.firstKey(), text.file(), lines.firstEntry().getValue()));
         }
-        return FolderChange.put(text.file(), rest.bytes());
+        return rest;
     }
 }

@@ -7,7 +7,9 @@ import io.selvedge.command.CommandException;
 import io.selvedge.command.ExitCode;
 import io.selvedge.manifests.FolderChange;
 import io.selvedge.manifests.FolderSnapshot;
+import java.util.ArrayList;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
@@ -22,6 +24,8 @@ final class Replacement {
     /** In which file that stays an object is, by its key. */
     private final Map<String, String> standing = new TreeMap<>();
 
+    private final Map<String, Object> contents = new TreeMap<>();
+
     private Replacement(FolderChange change, FolderSnapshot.Whole folder) {
         this.folder = folder;
         this.put = new TreeMap<>(change.put());
@@ -29,6 +33,8 @@ final class Replacement {
             if (!change.touches(file)) {
                 var read = ManifestText.of(folder, file).read();
                 read.declarations().forEach(each -> standing.put(each.key(), file));
+                read.declarations().forEach(each -> contents.put(each.key(), each.content()));
+                read.rejections().forEach(each -> contents.remove(each.key()));
                 read.rejections().forEach(each -> standing.putIfAbsent(each.key(), file));
             }
         }
@@ -46,26 +52,39 @@ final class Replacement {
     private void replace(String file) {
         var text = text(file);
         var read = text.read();
-        var rest = text;
-        int left = read.declarations().size() + read.rejections().size();
+        var moved = new TreeSet<String>();
+        var lines = new ArrayList<Integer>();
         for (var object : read.declarations().reversed()) {
             var place = standing.get(object.key());
             if (place != null) {
-                replace(object, text, text(place));
-                rest = rest.without(object.place().line());
-                left--;
+                if (!moved.add(object.key())
+                        || !read.rejections().isEmpty()
+                        || !object.content().equals(contents.get(object.key()))) {
+                    replace(object, text, text(place));
+                }
+                lines.add(object.place().line());
             }
         }
-        if (left == 0 && !rest.equals(text)) {
+        if (lines.isEmpty()) {
+            return;
+        }
+        if (lines.size() == read.declarations().size() + read.rejections().size()) {
             put.remove(file); // and a file of that name stays as it is
-        } else if (!rest.equals(text)) {
+        } else {
+            var rest = text.without(lines);
+            if (!rest.saysBut(Set.of()).equals(text.saysBut(moved))) {
+                throw new CommandException(
+                        ExitCode.REFUSED,
+                        "%s stands in %s already, and shares a document with new objects in %s: apply these by themselves"
+                                .formatted(moved.first(), standing.get(moved.first()), file));
+            }
             put.put(file, rest.bytes());
         }
     }
 
     private void replace(Declaration object, ManifestText from, ManifestText before) {
-        var key = object.key();
-        int line = before.line(key);
+        var key = Set.of(object.key());
+        int line = before.lines().getOrDefault(object.key(), 0);
         var after = before.with(line, from, object.place().line());
         if (!after.says(object) || !after.saysBut(key).equals(before.saysBut(key))) {
             throw new CommandException(

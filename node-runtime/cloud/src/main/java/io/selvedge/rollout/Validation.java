@@ -11,14 +11,12 @@ import io.selvedge.actors.intent.LastGood;
 import io.selvedge.actors.intent.ManifestError;
 import io.selvedge.manifests.FolderChange;
 import io.selvedge.manifests.FolderIntent;
-import io.selvedge.manifests.FolderSnapshot;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.TreeMap;
-import java.util.TreeSet;
 
 /**
  * What is wrong with manifests.
@@ -41,8 +39,8 @@ public record Validation(List<String> errors, String good, List<String> notes) {
      * is a Fabric among them.
      */
     public static Validation alone(Path path) throws IOException {
-        var nothing = new FolderSnapshot.Whole(new TreeMap<>(), new TreeSet<>());
-        var files = FolderChange.putting(path).over(nothing);
+
+        var files = GivenManifests.alone(path);
         if (!(new FolderIntent(path).declared(files) instanceof Declared.Whole whole)) {
             throw new IllegalStateException("what was read is there");
         }
@@ -57,7 +55,7 @@ public record Validation(List<String> errors, String good, List<String> notes) {
             return new Validation(
                     says(whole.rejections().stream().map(each -> each.error()).toList()),
                     "%s is good by itself; whether it fits the others shows with --config or --lab"
-                            .formatted(path),
+                            .formatted(GivenManifests.name(path)),
                     notes);
         }
         var hosts = new TreeMap<String, List<IpAddress>>();
@@ -66,7 +64,10 @@ public record Validation(List<String> errors, String good, List<String> notes) {
                 .forEach(host -> hosts.put(host, List.of(SOME)));
         var name = String.valueOf(path.getFileName());
         var reading = IntentAssembly.assemble(name, whole, LastGood.NOTHING.with(hosts));
-        return new Validation(says(reading.errors()), path + " is a fabric, and good", notes);
+        return new Validation(
+                says(reading.errors()),
+                GivenManifests.name(path) + " is a fabric, and good",
+                notes);
     }
 
     /** A change, as the authority would take it. */

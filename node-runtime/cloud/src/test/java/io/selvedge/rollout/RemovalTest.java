@@ -64,9 +64,9 @@ class RemovalTest {
                 """
                 apiVersion: v1
                 kind: List
-                items:
-                - { apiVersion: v1, kind: Node, metadata: { name: a } }
-                - { apiVersion: v1, kind: Node, metadata: { name: b } }
+                items: [
+                  { apiVersion: v1, kind: Node, metadata: { name: a } },
+                  { apiVersion: v1, kind: Node, metadata: { name: b } } ]
                 """;
         assertThatThrownBy(() -> Removal.of("node/b", folder(list)))
                 .hasMessage(
@@ -78,12 +78,37 @@ class RemovalTest {
                 .hasMessageContaining("reads no file b.yaml, but a.yaml");
     }
 
+    @Test
+    void theObjectsOfAFileGoWhereverTheyStand() {
+        int second = LINES.indexOf("---\n");
+
+        assertThat(
+                        Removal.ofAll(folder(LINES.substring(second)), folder(LINES))
+                                .put()
+                                .get("a.yaml"))
+                .asString(UTF_8)
+                .isEqualTo(LINES.substring(0, second));
+        assertThat(Removal.ofAll(folder(LINES), folder(LINES)).removed()).containsExactly("a.yaml");
+        assertThatThrownBy(() -> Removal.ofAll(folder(LINES), folder(LINES.substring(second))))
+                .hasMessageContaining("no file declares the Community a");
+        assertThatThrownBy(() -> Removal.ofAll(folder(LINES + "---\n{"), folder(LINES)))
+                .hasMessageContaining("nothing was deleted: a.yaml:");
+    }
+
+    @Test
+    void anObjectThatIsRefusedGoesAsWell() {
+        var wrong = LINES.replace("{members: [beijing.x]}", "{members: 7}");
+
+        assertThat(left("community/c", wrong))
+                .isEqualTo(LINES.substring(0, LINES.indexOf("--- #")));
+    }
+
     private static String left(String what, String text) {
         var put = Removal.of(what, folder(text)).put();
         return new String(Objects.requireNonNull(put.get("a.yaml")), UTF_8);
     }
 
-    private static FolderSnapshot folder(String text) {
+    private static FolderSnapshot.Whole folder(String text) {
         var files = new TreeMap<String, byte[]>();
         files.put("a.yaml", text.getBytes(UTF_8));
         return new FolderSnapshot.Whole(files, new TreeSet<>());

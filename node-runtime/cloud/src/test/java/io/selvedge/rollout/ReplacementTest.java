@@ -11,6 +11,8 @@ import io.selvedge.manifests.FolderSnapshot;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Get, edit, apply: what comes under a known name takes the place of what has it. */
@@ -91,15 +93,53 @@ class ReplacementTest {
                 """
                 apiVersion: v1
                 kind: List
-                items:
-                - { apiVersion: v1, kind: Node, metadata: { name: a } }
-                - { apiVersion: v1, kind: Node, metadata: { name: b } }
+                items: [
+                  { apiVersion: v1, kind: Node, metadata: { name: a } },
+                  { apiVersion: v1, kind: Node, metadata: { name: b } } ]
                 """;
         var node = "{ apiVersion: v1, kind: Node, metadata: { name: b, uid: u } }\n";
         assertThatThrownBy(() ->
                         Replacement.of(
                                 FolderChange.put("b.yaml", node.getBytes(UTF_8)), folder(list)))
                 .hasMessageContaining("Node b stands at all.yaml:5 already");
+    }
+
+    @Test
+    void itemsOfAListAreReplacedAndRemovedOneByOne() {
+        var before = folder(list(community("a", "x"), community("b", "x"), community("c", "x")));
+        var given = list(community("c", "x"), community("new", "y"), community("b", "y"));
+
+        var change = Replacement.of(FolderChange.put("more.yaml", given.getBytes(UTF_8)), before);
+
+        assertThat(text(change, "all.yaml"))
+                .isEqualTo(list(community("a", "x"), community("b", "y"), community("c", "x")));
+        assertThat(text(change, "more.yaml")).isEqualTo(list(community("new", "y")));
+        assertThat(text(Removal.of("community/c", before), "all.yaml"))
+                .isEqualTo(list(community("a", "x"), community("b", "x")));
+    }
+
+    @Test
+    void aListGoesWithItsLastItem() {
+        var list = list(community("a", "x"), community("b", "x"));
+        var other = "---\n" + community("c", "x");
+
+        assertThat(
+                        text(
+                                Removal.ofAll(
+                                        (FolderSnapshot.Whole) folder(list), folder(list + other)),
+                                "all.yaml"))
+                .isEqualTo(other);
+    }
+
+    /** As kubectl prints it. */
+    private static String list(String... objects) {
+        return Stream.of(objects)
+                .map(object -> "-" + object.indent(2).substring(1))
+                .collect(
+                        Collectors.joining(
+                                "",
+                                "apiVersion: v1\nitems:\n",
+                                "kind: List\nmetadata:\n  resourceVersion: ''\n"));
     }
 
     private static FolderChange apply(String file, String text) {
