@@ -250,6 +250,11 @@ public final class CloudAuthority implements NodeAuthority {
         return feed == null ? Optional.empty() : feed.absent(name);
     }
 
+    @Override
+    public List<String> problems() {
+        return feed == null ? List.of() : feed.problems();
+    }
+
     /** What counts of the manifests now; null before they were read, and where none are. */
     public @Nullable Intent wanted() {
         return feed == null ? null : feed.intent();

@@ -84,7 +84,7 @@ final class FolderFeed implements AutoCloseable {
 
     private volatile @Nullable Intent intent;
     private SortedSet<String> unfulfilled = new TreeSet<>();
-    private Told said = Told.NOTHING;
+    private volatile Told said = Told.NOTHING;
     private Map<String, KeptObject> counting = Map.of();
     private @Nullable String taken;
     private volatile boolean begun;
@@ -353,6 +353,10 @@ final class FolderFeed implements AutoCloseable {
                             .formatted(errors.size() - ERRORS_MAX));
         }
         return sentences;
+    }
+
+    List<String> problems() {
+        return said.problems();
     }
 
     private long running() {

@@ -37,8 +37,11 @@ public final class DoctorCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         var answer = new Shown(api.ask("checks", new LinkedHashMap<>()));
         var nodes = answer.objects("nodes");
-        output.print(spec.commandLine().getOut(), () -> text(nodes), answer::fields);
-        return (nodes.stream().allMatch(DoctorCommand::isWell) ? ExitCode.DONE : ExitCode.FAILED)
+        var problems = answer.texts("problems");
+        output.print(spec.commandLine().getOut(), () -> text(nodes, problems), answer::fields);
+        return (problems.isEmpty() && nodes.stream().allMatch(DoctorCommand::isWell)
+                        ? ExitCode.DONE
+                        : ExitCode.FAILED)
                 .code();
     }
 
@@ -46,7 +49,7 @@ public final class DoctorCommand implements Callable<Integer> {
         return node.text("health").equals("carries") && node.flag("current");
     }
 
-    private static String text(List<Shown> nodes) {
+    private static String text(List<Shown> nodes, List<String> problems) {
         var table = new Table("NODE", "HEALTH", "TUNNELS", "RECORDS");
         var wrong = new StringBuilder();
         for (var node : nodes) {
@@ -70,6 +73,15 @@ public final class DoctorCommand implements Callable<Integer> {
             node.texts("weak").forEach(each -> wrong.append("- %s: %s%n".formatted(name, each)));
         }
         long well = nodes.stream().filter(DoctorCommand::isWell).count();
-        return "%s%s%d of %d nodes are well%n".formatted(table, wrong, well, nodes.size());
+        problems.forEach(each -> wrong.append("! %s%n".formatted(each)));
+        return "%s%s%d of %d nodes are well%s%n"
+                .formatted(
+                        table,
+                        wrong,
+                        well,
+                        nodes.size(),
+                        problems.isEmpty()
+                                ? ""
+                                : ", and not all that is wanted counts; see: selvedge get");
     }
 }

@@ -95,7 +95,8 @@ final class ClusterStarter implements AutoCloseable {
         this.board = board;
         this.busy = busy;
         this.turn = new LastInLine(busy, this::paths, PATIENCE);
-        this.inquiry = new Inquiry(board, changes, this::askNode, pods, this::absent);
+        this.inquiry =
+                new Inquiry(board, changes, this::askNode, pods, this::absent, this::problems);
         this.certificate =
                 new OwnCertificate(
                         settings.enrolment(),
@@ -325,6 +326,11 @@ final class ClusterStarter implements AutoCloseable {
     private Optional<String> absent(String name) {
         var open = authority;
         return open == null ? Optional.empty() : open.absent(name);
+    }
+
+    private List<String> problems() {
+        var open = authority;
+        return open == null ? List.of() : open.problems();
     }
 
     /** What takes the knowledge of several nodes. */

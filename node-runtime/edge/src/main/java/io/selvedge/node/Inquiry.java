@@ -30,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,17 +51,21 @@ final class Inquiry {
     private final Pings pings;
     private final ChangeLog changes;
     private final Meant meant;
+    private final Supplier<List<String>> problems;
     private final Viewpoints viewpoints;
 
     /**
-     * @param absent why somebody whom the authority knows by a name is no node; empty for strangers
+     * @param absent as {@link NodeAuthority#absent}
+     * @param problems as {@link NodeAuthority#problems}
      */
     Inquiry(
             StatusBoard board,
             ChangeLog changes,
             Others others,
             Pods pods,
-            Function<String, Optional<String>> absent) {
+            Function<String, Optional<String>> absent,
+            Supplier<List<String>> problems) {
+        this.problems = problems;
         this.meant = new Meant(absent);
         this.board = board;
         this.changes = changes;
@@ -291,6 +296,7 @@ final class Inquiry {
                     view.members(community).stream().map(node -> name(decided, node)).toList());
         }
         body.put("communities", communities);
+        body.put("problems", problems.get());
         return body;
     }
 

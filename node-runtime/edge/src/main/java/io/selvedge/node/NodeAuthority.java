@@ -41,6 +41,9 @@ public interface NodeAuthority extends AutoCloseable {
     /** Why somebody whom it knows by this name is no node now; empty for others. */
     Optional<String> absent(String name);
 
+    /** What does not count of what is wanted, a sentence each; none where that is not read. */
+    List<String> problems();
+
     /** To be called when the cluster plane has ended. */
     @Override
     void close();

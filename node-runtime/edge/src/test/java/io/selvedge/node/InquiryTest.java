@@ -195,7 +195,8 @@ class InquiryTest {
                         new ChangeLog(System::nanoTime),
                         (_, _, _) -> new CompletableFuture<>(),
                         (_, _, _) -> List.of(),
-                        _ -> Optional.empty());
+                        _ -> Optional.empty(),
+                        List::of);
         assertThat(
                         answer(early.answer(List.of("explain", "node1", "node2")))
                                 .get("status")
@@ -236,7 +237,8 @@ class InquiryTest {
                                 CompletableFuture.failedStage(
                                         new IllegalStateException("it is starting")),
                         (_, _, _) -> List.of(),
-                        _ -> Optional.empty());
+                        _ -> Optional.empty(),
+                        List::of);
         assertThat(answer(starting.answer(List.of("checks"))).at("/body/nodes/1/problem"))
                 .hasToString("\"node1 cannot be asked: it is starting\"");
     }
@@ -342,7 +344,8 @@ class InquiryTest {
                             asked.add(source + " " + to + " " + count);
                             return silentPods.contains(to.toString()) ? LOST : echoes;
                         },
-                        name -> Optional.of(name).filter("edge5"::equals).map(_ -> "revoked"));
+                        name -> Optional.of(name).filter("edge5"::equals).map(_ -> "revoked"),
+                        List::of);
         running.put(fabric.address(node), inquiry::tell);
         return inquiry;
     }
