@@ -62,7 +62,7 @@ record EventReading(
         return switch (event) {
             case FabricEvent of -> ClusterReading.read(of);
             case NodeEvent of -> NodeReading.read(entity, of);
-            case TunnelEvent of -> TunnelReading.read(of);
+            case TunnelEvent of -> TunnelReading.read(entity, of);
             case NamedEvent of -> NamedReading.read(of);
             default -> said(event.toString());
         };

@@ -6,15 +6,17 @@ import static io.selvedge.actors.audit.EventReading.said;
 
 import io.selvedge.actors.audit.EventReading.Told;
 import io.selvedge.actors.command.ReportOrigin;
+import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.tunnel.TunnelEvent;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Report.Way;
+import java.util.stream.Stream;
 
 /** What happened to a Tunnel. */
 final class TunnelReading {
     private TunnelReading() {}
 
-    static EventReading read(TunnelEvent event) {
+    static EventReading read(EntityId tunnel, TunnelEvent event) {
         var account = event.account();
         return switch (event) {
             case TunnelEvent.Planned _ -> told(Stage.PLANNED, account, TunnelHealth.PLANNED);
@@ -26,8 +28,13 @@ final class TunnelReading {
             case TunnelEvent.Moved _ -> told(Stage.MOVED, account, TunnelHealth.ESTABLISHED);
             case TunnelEvent.Rekeyed _ -> told(Stage.REKEYED, account);
             case TunnelEvent.Refused _ -> told(Stage.REFUSED, account, TunnelHealth.REFUSED);
+            // It takes two: the other end may never speak again.
             case TunnelEvent.Removed _ ->
-                    told(Stage.REMOVED, account).standing(new Standing(end(account), null));
+                    told(Stage.REMOVED, account)
+                            .standing(
+                                    Stream.of(tunnel.id().split("\\|", 2))
+                                            .map(end -> new Standing(end, null))
+                                            .toArray(Standing[]::new));
         };
     }
 

@@ -49,6 +49,15 @@ abstract class AuditTrailContract {
     }
 
     @Test
+    void aTunnelEndsWhenOneGivesItUpThoughTheOtherIsSilent() throws Exception {
+        record(past.hour());
+        record(List.of(past.told(1, 2, Stage.REMOVED, 12)));
+
+        assertThat(trail().statusAt(minute(11)).tunnels()).hasSize(1);
+        assertThat(trail().statusAt(minute(13)).tunnels()).isEmpty();
+    }
+
+    @Test
     void everyFieldComesBack() throws Exception {
         var happenings = past.hour();
         record(happenings);
