@@ -21,6 +21,7 @@ change() { # signed by the one, and obeyed by the other
   printf '%s\n' "{ apiVersion: v1, kind: Service, metadata: { name: s$changes }, spec: { clusterIP: $address, ports: [{ port: 80 }] } }" >"$root/intent/s$changes.yaml"
   for node in "${edges[@]}"; do
     await eval '[ "$(on $node-a dig +short +tries=1 @169.254.25.10 s$changes.default.svc.cluster.local)" = $address ]'
+    await eval '[ "$(status $node | jq .outbox.depth)" = 0 ]' # the one reads what the other journaled
   done
 }
 

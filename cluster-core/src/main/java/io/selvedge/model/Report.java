@@ -2,6 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.model;
 
+import java.util.Collections;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
 /**
  * What a node decided or observed, for the authority to journal. Each takes a number of the node's
  * sequence; a {@link Gap} takes those of all that it stands for.
@@ -44,6 +49,34 @@ public sealed interface Report {
         @Override
         public Weight weight() {
             return stage == Stage.REKEYED ? Weight.TELEMETRY : Weight.DECISION;
+        }
+    }
+
+    /**
+     * All peers that the node plans, of those in a range: whatever it reported of another there has
+     * ended, also when the word of that was lost. Each is true by itself.
+     *
+     * @param after the range begins behind this one; null from the first
+     * @param open whether the range is open at its end; else it ends with the last of the peers
+     */
+    record Inventory(@Nullable Subject after, SortedSet<Subject> peers, boolean open)
+            implements Report {
+        public static final int PEERS_MAX = 16;
+
+        public Inventory {
+            peers = Collections.unmodifiableSortedSet(new TreeSet<>(peers));
+            if (peers.size() > PEERS_MAX || (peers.isEmpty() && !open)) {
+                throw new IllegalArgumentException(
+                        "an inventory has up to %d peers, and only the last may have none"
+                                .formatted(PEERS_MAX));
+            }
+        }
+
+        /** Whether it says that a peer is not planned. */
+        public boolean lacks(Subject peer) {
+            return (after == null || after.compareTo(peer) < 0)
+                    && (open || peer.compareTo(peers.last()) < 0)
+                    && !peers.contains(peer);
         }
     }
 

@@ -8,33 +8,36 @@ import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Report.Way;
 import io.selvedge.model.Subject;
 import io.selvedge.paths.Association;
+import io.selvedge.paths.Health;
 import io.selvedge.paths.Observed;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.SequencedSet;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Predicate;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Compares a node's plans and paths with those it saw before, and says what there is to report. Of
  * the peers of the first plan it waits for the first look: what stands then may have stood before
- * the process did, and is reported as found. Owned by one thread.
+ * the process did, and is reported as found; what a former process gave up without a word, the
+ * inventory of that plan lacks. Owned by one thread.
  */
 public final class Chronicle {
-    private static final int GIVEN_UP_MAX = 256;
+    /** About; the smallest outbox has room for them. */
+    static final int RETOLD_AT_ONCE = 32;
 
     private @Nullable Plan plan;
     private long epoch;
-    private final Set<Subject> lost = new HashSet<>();
-    private final SequencedSet<Subject> givenUp = new LinkedHashSet<>();
+    private boolean lost;
+    private boolean retelling;
+    private @Nullable Subject retoldUpTo;
     private final Map<Subject, Carriage> carriages = new TreeMap<>();
     private final Set<Subject> unseen = new HashSet<>();
 
@@ -43,20 +46,42 @@ public final class Chronicle {
         static final Carriage NONE = new Carriage(Way.NONE, Set.of(), Set.of());
     }
 
-    /**
-     * An authority in another epoch may have lost what it was told: it hears again what was given
-     * up, and at the next look what stands.
-     */
+    /** An authority in another epoch may have lost what it was told. */
     public List<Report> heardIn(long next) {
         boolean same = epoch == next;
         epoch = next;
-        if (same || plan == null) {
+        return same ? List.of() : delivered(false);
+    }
+
+    /**
+     * What to report when the outbox has room. After a loss that is all that stands, some at a
+     * time, lest that be lost for the same reason; one more loss waits until all had their turn.
+     *
+     * @param whole whether nothing was lost since the last time
+     */
+    public List<Report> delivered(boolean whole) {
+        if (plan == null) {
             return List.of();
         }
-        carriages.clear();
-        unseen.addAll(plan.peers().keySet());
-        var cause = Cause.of(Cause.found("planned no more"));
-        return givenUp.stream().map(peer -> tunnel(peer, Stage.REMOVED, Way.NONE, cause)).toList();
+        lost |= !whole;
+        if (lost && !retelling) {
+            lost = false;
+            retelling = true;
+            retoldUpTo = null;
+        }
+        var reports = new ArrayList<Report>();
+        while (retelling && reports.size() < RETOLD_AT_ONCE) {
+            var some = Inventories.behind(retoldUpTo, plan.peers());
+            reports.add(some);
+            for (var peer : some.peers()) {
+                if (!unseen.contains(peer)) {
+                    reports.add(found(Objects.requireNonNull(plan.peers().get(peer))));
+                }
+                retoldUpTo = peer;
+            }
+            retelling = !some.open();
+        }
+        return reports;
     }
 
     /** What another plan changes; nothing when it is equal to the last. */
@@ -71,13 +96,16 @@ public final class Chronicle {
         if (change != null) {
             reports.add(change);
         }
+        if (before == null) {
+            reports.addAll(Inventories.of(next.peers()));
+        }
         var peers = before == null ? Map.<Subject, PeerPlan>of() : before.peers();
         next.peers()
                 .forEach((peer, planned) -> {
                     if (before == null) {
                         unseen.add(peer);
                     } else if (!peers.containsKey(peer)) {
-                        givenUp.remove(peer);
+
                         reports.add(
                                 tunnel(peer, Stage.PLANNED, Way.NONE, cause("planned", planned)));
                     }
@@ -86,10 +114,7 @@ public final class Chronicle {
             if (!next.peers().containsKey(peer)) {
                 carriages.remove(peer);
                 unseen.remove(peer);
-                lost.remove(peer);
-                if (givenUp.add(peer) && givenUp.size() > GIVEN_UP_MAX) {
-                    givenUp.removeFirst();
-                }
+
                 reports.add(
                         tunnel(peer, Stage.REMOVED, Way.NONE, cause("planned no more", planned)));
             }
@@ -102,11 +127,14 @@ public final class Chronicle {
      *
      * @param held the plan that the machine still holds, which may be older than the last one: of a
      *     peer that was given up since there is nothing more to tell
-     * @param dead whether no probe of a peer is answered: a relay that stands says nothing of what
-     *     is behind it
+     * @param health what probes say of a peer: a relay that stands says nothing of what is behind
+     *     it
      */
     public List<Report> seen(
-            Plan held, Observed observed, Map<String, PeerPath> paths, Predicate<Subject> dead) {
+            Plan held,
+            Observed observed,
+            Map<String, PeerPath> paths,
+            Function<Subject, Health> health) {
         var reports = new ArrayList<Report>();
         var wanted = plan == null ? held : plan;
         for (var peer : held.peers().values()) {
@@ -114,29 +142,36 @@ public final class Chronicle {
             if (path == null || !wanted.peers().containsKey(peer.peer())) {
                 continue;
             }
-            var now =
-                    new Carriage(
-                            way(path, dead.test(peer.peer())),
-                            Set.copyOf(path.childIds()),
-                            ends(peer, observed));
-            var known = carriages.put(peer.peer(), now);
-            var before = known == null ? Carriage.NONE : known;
-            boolean found = unseen.remove(peer.peer());
-            if (now.way() != Way.NONE) {
-                lost.remove(peer.peer());
-            } else if (before.way() != Way.NONE) {
-                lost.add(peer.peer());
+            var way = way(path, health.apply(peer.peer()));
+            var before = carriages.getOrDefault(peer.peer(), Carriage.NONE);
+            if (way == Way.RELAY
+                    && before.way() == Way.NONE
+                    && health.apply(peer.peer()) == Health.UNKNOWN) {
+                continue;
             }
-            var stage = found && lost.contains(peer.peer()) ? Stage.LOST : stage(before, now);
-            if (stage != null) {
-                var rule = rule(before.way(), now.way(), stage);
-                var cause = cause(found ? Cause.found(rule) : rule, peer);
-                reports.add(tunnel(peer.peer(), stage, now.way(), cause));
-            } else if (found) {
-                reports.add(tunnel(peer.peer(), Stage.PLANNED, Way.NONE, cause("planned", peer)));
+            var now = new Carriage(way, Set.copyOf(path.childIds()), ends(peer, observed));
+            carriages.put(peer.peer(), now);
+            var stage = stage(before, now);
+            if (unseen.remove(peer.peer())) {
+                reports.add(found(peer));
+            } else if (stage != null) {
+                reports.add(
+                        tunnel(
+                                peer.peer(),
+                                stage,
+                                way,
+                                cause(rule(before.way(), way, stage), peer)));
             }
         }
         return reports;
+    }
+
+    /** How a tunnel stands, for one who may know that already. */
+    private Report found(PeerPlan peer) {
+        var now = carriages.getOrDefault(peer.peer(), Carriage.NONE);
+        var stage = Objects.requireNonNullElse(stage(Carriage.NONE, now), Stage.PLANNED);
+        var rule = Cause.found(rule(Way.NONE, now.way(), stage));
+        return tunnel(peer.peer(), stage, now.way(), cause(rule, peer));
     }
 
     private static @Nullable Stage stage(Carriage before, Carriage now) {
@@ -164,10 +199,10 @@ public final class Chronicle {
         return switch (stage) {
             case ESTABLISHED -> "the tunnel's own path carries";
             case RELAYED -> isOwn(before) ? "the direct path was left" : "the relay carries";
-            case LOST -> "nothing carries";
+            case LOST, PLANNED -> "nothing carries";
             case MOVED -> before == now ? "from another address" : "by another path";
             case REKEYED -> "new keys";
-            case PLANNED, REFUSED, REMOVED -> throw new AssertionError("is not seen by looking");
+            case REFUSED, REMOVED -> throw new AssertionError("is not seen by looking");
         };
     }
 
@@ -183,11 +218,11 @@ public final class Chronicle {
         return ends;
     }
 
-    private static Way way(PeerPath path, boolean dead) {
+    private static Way way(PeerPath path, Health health) {
         return switch (path.way()) {
             case DIRECT -> Way.DIRECT;
             case LAN -> Way.LAN;
-            case RELAY -> dead ? Way.NONE : Way.RELAY;
+            case RELAY -> health == Health.DEAD ? Way.NONE : Way.RELAY;
             case NONE -> Way.NONE;
         };
     }

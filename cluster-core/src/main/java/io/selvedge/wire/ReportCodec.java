@@ -8,11 +8,13 @@ import io.selvedge.model.Cause;
 import io.selvedge.model.Hlc;
 import io.selvedge.model.Report;
 import io.selvedge.model.Reported;
+import io.selvedge.model.Subject;
 import io.selvedge.wire.proto.CauseProto;
 import io.selvedge.wire.proto.DriftHealedProto;
 import io.selvedge.wire.proto.FaultProto;
 import io.selvedge.wire.proto.GapProto;
 import io.selvedge.wire.proto.HlcProto;
+import io.selvedge.wire.proto.InventoryProto;
 import io.selvedge.wire.proto.PlanChangedProto;
 import io.selvedge.wire.proto.RecordRefusedProto;
 import io.selvedge.wire.proto.ReportedProto;
@@ -20,6 +22,7 @@ import io.selvedge.wire.proto.StartedProto;
 import io.selvedge.wire.proto.TunnelProto;
 import java.time.Instant;
 import java.util.List;
+import java.util.TreeSet;
 
 /** Reports to bytes and back, as they rest on disk and travel. */
 public final class ReportCodec {
@@ -71,6 +74,12 @@ public final class ReportCodec {
                                     .setStage(STAGES.indexOf(stage) + 1)
                                     .setWay(WAYS.indexOf(way) + 1)
                                     .setCause(cause(cause)));
+            case Report.Inventory(var after, var peers, boolean open) ->
+                    proto.setInventory(
+                            InventoryProto.newBuilder()
+                                    .setAfter(after == null ? "" : after.toString())
+                                    .addAllPeers(peers.stream().map(Subject::toString).toList())
+                                    .setOpen(open));
             case Report.RecordRefused(var from, int times, var cause) ->
                     proto.setRecordRefused(
                             RecordRefusedProto.newBuilder()
@@ -105,6 +114,7 @@ public final class ReportCodec {
             case STARTED -> new Report.Started(cause(proto.getStarted().getCause()));
             case PLAN_CHANGED -> planChanged(proto.getPlanChanged());
             case TUNNEL -> tunnel(proto.getTunnel(), raw);
+            case INVENTORY -> inventory(proto.getInventory());
             case RECORD_REFUSED -> recordRefused(proto.getRecordRefused());
             case DRIFT_HEALED -> driftHealed(proto.getDriftHealed());
             case GAP -> gap(proto.getGap());
@@ -133,6 +143,17 @@ public final class ReportCodec {
                         WAYS.get(proto.getWay() - 1),
                         cause(proto.getCause()))
                 : new Report.Unknown(raw);
+    }
+
+    private static Report inventory(InventoryProto proto) throws MalformedRecord {
+        var after =
+                proto.getAfter().isEmpty() ? null : WireFields.subject("after", proto.getAfter());
+        var peers = new TreeSet<Subject>();
+        for (var peer : proto.getPeersList()) {
+            peers.add(WireFields.subject("peers", peer));
+        }
+        return WireFields.checked(
+                "inventory", () -> new Report.Inventory(after, peers, proto.getOpen()));
     }
 
     private static Report recordRefused(RecordRefusedProto proto) throws MalformedRecord {

@@ -8,6 +8,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.paths.Association;
+import io.selvedge.paths.Health;
 import io.selvedge.paths.Observed;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.plan.Fabrics;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** What a node reports of its plans and of the tunnel to node 2. */
@@ -31,7 +33,7 @@ class ChronicleTest {
 
     private final Plan plan = plan(Map.of("line", List.of(1, 2)));
     private final Chronicle chronicle = new Chronicle();
-    private boolean dead;
+    private Health health = Health.CARRIES;
 
     @Test
     void aPlanIsReportedWithWhatItChangesAndWhy() {
@@ -65,7 +67,7 @@ class ChronicleTest {
     @Test
     void whatIsNotFoundIsPlannedAndWhatIsPlannedLaterIsToldAtOnce() {
         chronicle.planned(plan);
-        assertThat(see(PeerPath.Way.NONE)).isEqualTo("PLANNED NONE planned");
+        assertThat(see(PeerPath.Way.NONE)).isEqualTo("PLANNED NONE as found: nothing carries");
         assertThat(see(PeerPath.Way.NONE)).isEmpty();
         assertThat(see(PeerPath.Way.RELAY)).isEqualTo("RELAYED RELAY the relay carries");
         chronicle.planned(plan(Map.of()));
@@ -105,18 +107,24 @@ class ChronicleTest {
     }
 
     @Test
-    void noRelayCarriesToTheDead() {
+    void aRelayCarriesOnlyToWhoAnswers() {
         chronicle.planned(plan);
-        assertThat(see(PeerPath.Way.RELAY)).startsWith("RELAYED");
-
-        dead = true;
+        health = Health.UNKNOWN;
+        assertThat(see(PeerPath.Way.RELAY)).isEmpty();
+        health = Health.CARRIES;
+        assertThat(see(PeerPath.Way.RELAY)).startsWith("RELAYED RELAY as found");
+        health = Health.DEAD;
         assertThat(see(PeerPath.Way.RELAY)).isEqualTo("LOST NONE nothing carries");
-
-        assertThat(chronicle.heardIn(2)).isEmpty();
-        assertThat(see(PeerPath.Way.RELAY)).isEqualTo("LOST NONE as found: nothing carries");
-
-        dead = false;
+        health = Health.CARRIES;
         assertThat(see(PeerPath.Way.RELAY)).startsWith("RELAYED");
+    }
+
+    @Test
+    void aProcessBeginsWithWhomItPlans() {
+        var reports = chronicle.planned(plan(Map.of()));
+
+        assertThat(lack(reports, 2)).isTrue();
+        assertThat(lack(reports, 0)).isFalse();
     }
 
     @Test
@@ -125,16 +133,42 @@ class ChronicleTest {
         chronicle.planned(plan);
         assertThat(see(PeerPath.Way.RELAY)).isNotEmpty();
         assertThat(chronicle.heardIn(1)).isEmpty();
-        assertThat(see(PeerPath.Way.RELAY)).isEmpty();
 
-        assertThat(chronicle.heardIn(2)).isEmpty();
-        assertThat(see(PeerPath.Way.RELAY)).isEqualTo("RELAYED RELAY as found: the relay carries");
-
+        assertThat(words((Report.Tunnel) chronicle.heardIn(2).getLast()))
+                .isEqualTo("RELAYED RELAY as found: the relay carries");
         chronicle.planned(plan(Map.of()));
-        assertThat(stages(chronicle.heardIn(3))).containsExactly(Stage.REMOVED);
+        assertThat(lack(chronicle.heardIn(3), 2)).isTrue();
+    }
 
-        chronicle.planned(plan);
-        assertThat(chronicle.heardIn(4)).isEmpty();
+    @Test
+    void afterALossAllIsToldAgainAsFastAsItIsDelivered() {
+        var edges =
+                IntStream.rangeClosed(1, 200)
+                        .mapToObj(node -> new NodeShape(node, "a", Attachment.PUBLIC))
+                        .toList();
+        var odd = IntStream.rangeClosed(1, 200).filter(node -> node % 2 == 1).boxed().toList();
+        chronicle.planned(plan(Map.of()));
+        chronicle.planned(Fabrics.plan(1, Fabrics.view(Fabrics.of(edges, Map.of("line", odd)))));
+        assertThat(chronicle.delivered(true)).isEmpty();
+
+        var all = new ArrayList<Report>();
+        for (var some = chronicle.delivered(false);
+                !some.isEmpty();
+                some = chronicle.delivered(true)) {
+            assertThat(some).hasSizeLessThan(2 * Chronicle.RETOLD_AT_ONCE);
+            all.addAll(some);
+        }
+
+        assertThat(stages(all)).hasSize(odd.size() - 1);
+        assertThat(IntStream.rangeClosed(2, 200))
+                .allMatch(node -> lack(all, node) != odd.contains(node));
+    }
+
+    private static boolean lack(List<Report> reports, int node) {
+        return reports.stream()
+                .anyMatch(report ->
+                        report instanceof Report.Inventory some
+                                && some.lacks(Fabrics.subject(node)));
     }
 
     private static Plan plan(Map<String, List<Integer>> communities) {
@@ -149,7 +183,7 @@ class ChronicleTest {
         }
         var path = new PeerPath("node2", PeerPath.State.UP, way, ids, ids, 0);
         var observed = new Observed(List.of(), List.of(associations), new TreeSet<>());
-        var reports = chronicle.seen(plan, observed, Map.of("node2", path), _ -> dead);
+        var reports = chronicle.seen(plan, observed, Map.of("node2", path), _ -> health);
         assertThat(reports).hasSizeLessThan(2);
         return reports.isEmpty() ? "" : words((Report.Tunnel) reports.getFirst());
     }

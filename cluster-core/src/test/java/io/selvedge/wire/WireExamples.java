@@ -123,7 +123,8 @@ final class WireExamples {
                 new Report.RecordRefused("100.71.0.12", 7, cause),
                 new Report.DriftHealed("nft", 2, cause),
                 new Report.Gap(Report.Gap.Why.NO_ROOM, 12, new Hlc(1_772_366_400_000L, 1)),
-                new Report.Fault("underlay", false, cause));
+                new Report.Fault("underlay", false, cause),
+                new Report.Inventory(CLOUD1, new TreeSet<>(List.of(EDGE1)), true));
     }
 
     static Stream<ReportMessage> reportMessages() {

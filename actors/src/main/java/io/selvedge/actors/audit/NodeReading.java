@@ -12,6 +12,8 @@ import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.model.Cause;
 import io.selvedge.model.Report;
+import io.selvedge.model.Subject;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** What a Node decided, and what it reported. */
@@ -32,14 +34,18 @@ final class NodeReading {
             case NodeEvent.Removed(var mandate, var why) ->
                     said("it is no node any more")
                             .wanted(mandate, says(why))
-                            .standing(new Standing(WANTED, null), new Standing(PROBLEM, null));
+                            .standing(
+                                    new Standing(WANTED, null),
+                                    new Standing(ALLOTTED, null),
+                                    new Standing(PROBLEM, null));
             case NodeEvent.Granted(_, var given) -> {
                 var pods = texts(given.podCidrs());
                 yield said("got %s, pods of %s".formatted(given.fabricAddress(), pods))
                         .standing(
                                 new Standing(
                                         ALLOTTED,
-                                        new Fact.Allotted(given.fabricAddress().toString(), pods)),
+                                        new Fact.Allotted(given.fabricAddress().toString(), pods),
+                                        true),
                                 new Standing(PROBLEM, null));
             }
             case NodeEvent.Refused(_, var problem) ->
@@ -51,10 +57,15 @@ final class NodeReading {
             case NodeEvent.Missed(var first, var last, var at, var hlc, var receivedAt) ->
                     said("its reports %d to %d are lost".formatted(first.number(), last))
                             .told(new Told(node.id(), at, hlc, receivedAt));
-            case NodeEvent.Reported(_, var what, var receivedAt) ->
-                    said(says(what.report()))
-                            .because(cause(what.report()))
-                            .told(new Told(node.id(), what.at(), what.hlc(), receivedAt));
+            case NodeEvent.Reported it ->
+                    said(says(it.understood()))
+                            .because(cause(it.understood()))
+                            .told(
+                                    new Told(
+                                            node.id(),
+                                            it.what().at(),
+                                            it.what().hlc(),
+                                            it.receivedAt()));
             case NodeEvent.Told(var peer, var upTo) ->
                     said(
                             "what it reported of its tunnel to %s, up to %s, is there"
@@ -77,6 +88,12 @@ final class NodeReading {
                     "its plan changed: %d added, %d removed".formatted(added, removed);
             case Report.Tunnel(var peer, var stage, var way, _) ->
                     TunnelReading.says(stage, way) + ", to " + peer.uid();
+            case Report.Inventory(_, var peers, _) ->
+                    peers.isEmpty()
+                            ? "it plans no tunnels"
+                            : peers.stream()
+                                    .map(Subject::uid)
+                                    .collect(Collectors.joining(", ", "it plans tunnels to ", ""));
             case Report.RecordRefused(var from, var times, _) ->
                     times == 1
                             ? "it refused what %s sent".formatted(from)
@@ -105,7 +122,7 @@ final class NodeReading {
             case Report.RecordRefused(_, _, var cause) -> cause;
             case Report.DriftHealed(_, _, var cause) -> cause;
             case Report.Fault(_, _, var cause) -> cause;
-            case Report.Gap _, Report.Unknown _ -> null;
+            case Report.Inventory _, Report.Gap _, Report.Unknown _ -> null;
         };
     }
 

@@ -30,6 +30,7 @@ final class StatusAssembly {
     record Stood(EntityId entity, Instant since, Fact fact) {}
 
     private final Map<String, Fact.Allotted> allotted = new HashMap<>();
+    private final Map<String, Instant> granted = new HashMap<>();
     private final Map<String, String> problems = new HashMap<>();
     private final Map<String, Stood> wanted = new TreeMap<>();
     private final Map<String, List<End>> ends = new TreeMap<>();
@@ -42,7 +43,10 @@ final class StatusAssembly {
         switch (stood.fact()) {
             case Fact.OfFabric says -> fabric = says;
             case Fact.OfNode _ -> wanted.put(id, stood);
-            case Fact.Allotted says -> allotted.put(id, says);
+            case Fact.Allotted says -> {
+                allotted.put(id, says);
+                granted.put(id, stood.since());
+            }
             case Fact.Problem(var says) -> problems.put(id, says);
             case Fact.TunnelEnd(var reporter, var health, var detail) ->
                     ends.computeIfAbsent(id, _ -> new ArrayList<>())
@@ -84,7 +88,7 @@ final class StatusAssembly {
                         new Node(
                                 node.name(),
                                 id,
-                                stood.since(),
+                                granted.getOrDefault(id, stood.since()),
                                 node.roles(),
                                 node.site(),
                                 node.zone(),

@@ -12,6 +12,7 @@ import io.selvedge.model.Report;
     @JsonSubTypes.Type(name = "started", value = Report.Started.class),
     @JsonSubTypes.Type(name = "plan-changed", value = Report.PlanChanged.class),
     @JsonSubTypes.Type(name = "tunnel", value = Report.Tunnel.class),
+    @JsonSubTypes.Type(name = "inventory", value = Report.Inventory.class),
     @JsonSubTypes.Type(name = "record-refused", value = Report.RecordRefused.class),
     @JsonSubTypes.Type(name = "drift-healed", value = Report.DriftHealed.class),
     @JsonSubTypes.Type(name = "fault", value = Report.Fault.class),

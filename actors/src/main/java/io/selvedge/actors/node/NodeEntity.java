@@ -123,7 +123,7 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
                     state.with(
                             past.with(past.inbox().tookUpTo(first.epoch(), last), past.untold()));
             case NodeEvent.Reported reported ->
-                    state.with(NodeReports.reported(node, past, reported));
+                    state.with(NodeReports.reported(node, state, reported));
             case NodeEvent.Told(var peer, var upTo) ->
                     state.with(NodeReports.told(past, peer, upTo));
         };

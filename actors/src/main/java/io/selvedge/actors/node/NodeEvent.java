@@ -13,7 +13,10 @@ import io.selvedge.actors.entity.Mandate;
 import io.selvedge.actors.entity.ReportId;
 import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.model.Hlc;
+import io.selvedge.model.Report;
 import io.selvedge.model.Subject;
+import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.ReportCodec;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
@@ -71,7 +74,31 @@ public sealed interface NodeEvent {
 
     /** The node reported, and it had not been heard before. */
     record Reported(ReportId id, io.selvedge.model.Reported what, Instant receivedAt)
-            implements NodeEvent {}
+            implements NodeEvent {
+        /**
+         * A kind that the former release lacks is journaled as that would: it may be rolled back
+         * to.
+         */
+        static Reported of(ReportId id, io.selvedge.model.Reported what, Instant receivedAt) {
+            var kept =
+                    what.report() instanceof Report.Inventory
+                            ? new Report.Unknown(ReportCodec.encode(what))
+                            : what.report();
+            return new Reported(
+                    id, new io.selvedge.model.Reported(what.at(), what.hlc(), kept), receivedAt);
+        }
+
+        /** As this release understands it, whichever journaled it. */
+        public Report understood() {
+            try {
+                return what.report() instanceof Report.Unknown(var raw)
+                        ? ReportCodec.decode(raw).report()
+                        : what.report();
+            } catch (MalformedRecord nonsense) {
+                return what.report();
+            }
+        }
+    }
 
     /** What was reported of the tunnel to a peer, up to a report, its Tunnel has journaled. */
     record Told(Subject peer, ReportId upTo) implements NodeEvent {}

@@ -14,13 +14,19 @@ import io.selvedge.actors.node.NodeEvent.EpochOpened;
 import io.selvedge.actors.node.NodeEvent.Missed;
 import io.selvedge.actors.node.NodeEvent.Reported;
 import io.selvedge.actors.node.NodeState.Past;
+import io.selvedge.model.Cause;
 import io.selvedge.model.Report;
+import io.selvedge.model.Report.Way;
+import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
 import io.selvedge.wire.ReportMessage.Batch;
 import io.selvedge.wire.ReportMessage.Hello;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 
 /** How a Node takes reports, and what it makes of them for its tunnels. */
@@ -30,6 +36,13 @@ final class NodeReports {
      * node's disk, which has room, and comes again; the state is written down every so often.
      */
     static final int UNTOLD_MAX = 128;
+
+    /** Tunnels that hear side by side of an inventory that lacks them. */
+    static final int GONE_AT_ONCE = 8;
+
+    private static final int EDGE_PEERS_MAX = 2_000;
+    private static final int PEERS_MAX = 20_000;
+    private static final Cause LACKING = Cause.of(Cause.found("planned no more"));
 
     /** What a persistence id has room for, beside the kind. */
     private static final int TUNNEL_ID_MAX = 240;
@@ -58,17 +71,43 @@ final class NodeReports {
         }
         for (var fresh : taken.fresh()) {
             var id = new ReportId(batch.epoch(), fresh.number());
-            step.happen(new Reported(id, fresh.what(), receivedAt));
+            step.happen(Reported.of(id, fresh.what(), receivedAt));
         }
     }
 
-    static Past reported(Subject node, Past past, Reported reported) {
+    static Past reported(Subject node, NodeState state, Reported reported) {
+        var past = state.past();
         var id = reported.id();
         var report = reported.what().report();
+
         var inbox = past.inbox().tookUpTo(id.epoch(), id.number() + report.numbers() - 1);
-        return report instanceof Report.Tunnel tunnel && isBetweenTwo(node, tunnel.peer())
-                ? past.with(inbox, past.untold().plus(id, reported))
-                : past.with(inbox, past.untold());
+        return switch (report) {
+            case Report.Tunnel tunnel when isBetweenTwo(node, tunnel.peer()) ->
+                    past.with(inbox, past.untold().plus(id, reported))
+                            .with(past.peers().with(tunnel, id, peersMax(state)));
+            case Report _ when reported.understood() instanceof Report.Inventory inventory ->
+                    past.with(inbox, past.untold())
+                            .with(
+                                    past.peers()
+                                            .with(
+                                                    inventory,
+                                                    origin(node, reported, Way.NONE, LACKING)));
+            default -> past.with(inbox, past.untold());
+        };
+    }
+
+    private static int peersMax(NodeState state) {
+        return state instanceof NodeState.Wanted wanted
+                        && Collections.disjoint(
+                                wanted.spec().node().roles(), List.of(Role.CLOUD, Role.CONNECTOR))
+                ? EDGE_PEERS_MAX
+                : PEERS_MAX;
+    }
+
+    private static ReportOrigin origin(Subject node, Reported reported, Way way, Cause cause) {
+        var what = reported.what();
+        return new ReportOrigin(
+                node, reported.id(), way, cause, what.at(), what.hlc(), reported.receivedAt());
     }
 
     static Past told(Past past, Subject peer, ReportId upTo) {
@@ -80,11 +119,13 @@ final class NodeReports {
                 untold = untold.minus(each.id());
             }
         }
-        return past.with(past.inbox(), untold);
+        return past.with(past.inbox(), untold).with(past.peers().told(peer, upTo));
     }
 
     static boolean isUntold(Past past, Subject peer, ReportId upTo) {
-        return !told(past, peer, upTo).equals(past);
+        var next = told(past, peer, upTo);
+        return next.untold().size() < past.untold().size()
+                || next.peers().gone().size() < past.peers().gone().size();
     }
 
     /**
@@ -92,35 +133,43 @@ final class NodeReports {
      * much as a message holds. The rest follows when that is journaled.
      */
     static List<CommandEnvelope> outgoing(Subject node, NodeState state) {
+        var outgoing = new ArrayList<CommandEnvelope>();
+        waiting(node, state.past())
+                .forEach((peer, said) ->
+                        outgoing.add(
+                                new CommandEnvelope(
+                                        TunnelId.of(node, peer).toString(),
+                                        new TunnelCommand.Hear(
+                                                peer,
+                                                Portions.first(
+                                                        said.iterator(),
+                                                        NodeReports::size,
+                                                        Portions.SIZE)))));
+        return outgoing;
+    }
+
+    /** By peer, oldest first. */
+    private static Map<Subject, List<TunnelReport>> waiting(Subject node, Past past) {
         var byPeer = new TreeMap<Subject, List<TunnelReport>>();
-        for (var reported : state.past().untold().values()) {
-            var what = reported.what();
-            if (what.report() instanceof Report.Tunnel(var peer, var stage, var way, var cause)) {
-                var account =
-                        new ReportOrigin(
-                                node,
-                                reported.id(),
-                                way,
-                                cause,
-                                what.at(),
-                                what.hlc(),
-                                reported.receivedAt());
+        for (var reported : past.untold().values()) {
+            if (reported.what().report()
+                    instanceof Report.Tunnel(var peer, var stage, var way, var cause)) {
                 byPeer.computeIfAbsent(peer, _ -> new ArrayList<>())
-                        .add(new TunnelReport(stage, account));
+                        .add(new TunnelReport(stage, origin(node, reported, way, cause)));
             }
         }
-        var outgoing = new ArrayList<CommandEnvelope>();
-        byPeer.forEach((peer, said) ->
-                outgoing.add(
-                        new CommandEnvelope(
-                                TunnelId.of(node, peer).toString(),
-                                new TunnelCommand.Hear(
-                                        peer,
-                                        Portions.first(
-                                                said.iterator(),
-                                                NodeReports::size,
-                                                Portions.SIZE)))));
-        return outgoing;
+        var gone = past.peers().gone();
+        gone.keySet().stream()
+                .limit(GONE_AT_ONCE)
+                .forEach(peer -> byPeer.putIfAbsent(peer, new ArrayList<>()));
+        byPeer.forEach((peer, said) -> {
+            var end = gone.get(peer);
+            if (end != null) {
+                said.add(new TunnelReport(Report.Stage.REMOVED, end));
+                said.sort(Comparator.comparing(each -> each.account().report()));
+            }
+        });
+        return byPeer;
     }
 
     private static int size(TunnelReport said) {

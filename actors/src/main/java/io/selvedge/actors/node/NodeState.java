@@ -12,6 +12,7 @@ import io.selvedge.actors.entity.Mandate;
 import io.selvedge.actors.entity.ReportId;
 import io.selvedge.actors.publication.PublicationState;
 import io.selvedge.report.Inbox;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
@@ -67,29 +68,45 @@ public sealed interface NodeState {
             @Nullable Allocation allocation,
             @Nullable AllocationClaim refused,
             Inbox inbox,
-            PSortedMap<ReportId, NodeEvent.Reported> untold) {
+            PSortedMap<ReportId, NodeEvent.Reported> untold,
+            ReportedPeers peers) {
         static final Past NONE =
-                new Past(PublicationState.EMPTY, null, null, null, Inbox.EMPTY, TreePMap.empty());
+                new Past(
+                        PublicationState.EMPTY,
+                        null,
+                        null,
+                        null,
+                        Inbox.EMPTY,
+                        TreePMap.empty(),
+                        ReportedPeers.NONE);
+
+        public Past {
+            peers = Objects.requireNonNullElse(peers, ReportedPeers.NONE); // in older snapshots
+        }
 
         Past with(PublicationState next) {
-            return new Past(next, claim, allocation, refused, inbox, untold);
+            return new Past(next, claim, allocation, refused, inbox, untold, peers);
         }
 
         Past granted(AllocationClaim answered, Allocation given) {
-            return new Past(published, answered, given, null, inbox, untold);
+            return new Past(published, answered, given, null, inbox, untold, peers);
         }
 
         /** What is the node's for ever stays, the claim itself does not. */
         Past dismissed() {
-            return new Past(published, null, allocation, null, inbox, untold);
+            return new Past(published, null, allocation, null, inbox, untold, peers);
         }
 
         Past refused(AllocationClaim answered) {
-            return new Past(published, claim, allocation, answered, inbox, untold);
+            return new Past(published, claim, allocation, answered, inbox, untold, peers);
         }
 
         Past with(Inbox taken, PSortedMap<ReportId, NodeEvent.Reported> waiting) {
-            return new Past(published, claim, allocation, refused, taken, waiting);
+            return new Past(published, claim, allocation, refused, taken, waiting, peers);
+        }
+
+        Past with(ReportedPeers next) {
+            return new Past(published, claim, allocation, refused, inbox, untold, next);
         }
     }
 }

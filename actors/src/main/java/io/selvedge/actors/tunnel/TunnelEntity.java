@@ -26,7 +26,10 @@ public final class TunnelEntity implements Entity<TunnelCommand, TunnelEvent, Tu
                 var step = new Step<TunnelEvent, TunnelState>(state, this::evolve);
                 for (var each : said) {
                     if (!step.state().hasHeard(each.account()) && exists(step.state(), each)) {
-                        step.happen(event(each.stage(), each.account()));
+                        step.happen(
+                                event(
+                                        step.state().meaning(each),
+                                        step.state().inOrder(each.account())));
                     }
                 }
                 var last = said.getLast().account();

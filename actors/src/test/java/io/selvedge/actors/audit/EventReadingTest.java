@@ -54,6 +54,7 @@ class EventReadingTest {
                         "it refused what 10.99.2.2 sent, 7 times",
                         "it healed what others changed of nft, by 2 operations",
                         "its part 'underlay' has a fault",
+                        "it plans tunnels to uid-2",
                         "it had no room for 12 reports",
                         "it reported what only a newer version understands");
     }

@@ -30,6 +30,19 @@ class StatusAssemblyTest {
                 .containsExactly(org.assertj.core.groups.Tuple.tuple("a", "c"));
     }
 
+    @Test
+    void aNodeIsThereSinceItHasItsAddressesWhateverIsWantedOfItLater() {
+        add(EntityKind.NODE, "a", new Fact.Allotted("100.71.0.1", List.of()));
+        var later = Instant.EPOCH.plusSeconds(9);
+        assembly.add(
+                new Stood(
+                        new EntityId(EntityKind.NODE, "a"),
+                        later,
+                        new Fact.OfNode("a", List.of("edge"), "", "", "", List.of("line"))));
+
+        assertThat(assembly.at(later).nodes().getFirst().since()).isEqualTo(Instant.EPOCH);
+    }
+
     private void node(String name, String role, String... communities) {
         var fact = new Fact.OfNode(name, List.of(role), "", "", "", List.of(communities));
         add(EntityKind.NODE, name, fact);

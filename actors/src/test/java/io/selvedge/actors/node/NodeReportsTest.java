@@ -8,6 +8,7 @@ import io.selvedge.actors.authority.CheapSigner;
 import io.selvedge.actors.authority.Wishes;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.command.TunnelCommand;
+import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.Decision;
 import io.selvedge.actors.entity.ReportId;
 import io.selvedge.actors.node.NodeEvent.EpochOpened;
@@ -27,6 +28,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -36,6 +39,7 @@ class NodeReportsTest {
     private static final Subject PEER = Subject.parse("beijing/uid-2");
     private static final Instant AT = Instant.parse("2026-11-22T10:15:30Z");
     private static final Instant RECEIVED = AT.plusSeconds(1);
+    private static final Report NOBODY = new Report.Inventory(null, new TreeSet<>(), true);
     private static final Report DECISION = new Report.Started(Cause.of("a rule"));
 
     private final NodeEntity entity =
@@ -129,6 +133,63 @@ class NodeReportsTest {
         take(1, 1, impossible.stream().map(NodeReportsTest::tunnel).toArray(Report[]::new));
         assertThat(state.past().untold()).isEmpty();
         assertThat(state.past().inbox().takenOf(1)).isEqualTo(impossible.size());
+    }
+
+    @Test
+    void whatAnInventoryLacksEndsBetweenWhatCameBeforeAndAfter() {
+        take(
+                1,
+                1,
+                tunnel(PEER),
+                new Report.Inventory(PEER, new TreeSet<>(), true),
+                NOBODY,
+                NOBODY,
+                tunnel(PEER));
+
+        assertThat(((TunnelCommand.Hear) entity.outstanding(state).getFirst().command()).said())
+                .extracting(said -> said.stage() + " " + said.account().report())
+                .containsExactly("REKEYED 1.1", "REMOVED 1.3", "REKEYED 1.5");
+    }
+
+    @Test
+    void allThatAnInventoryLacksHearOfItSomeAtATime() {
+        take(
+                1,
+                1,
+                IntStream.range(0, 100)
+                        .mapToObj(peer -> tunnel(new Subject("beijing", "peer-" + peer)))
+                        .toArray(Report[]::new));
+        assertThat(answer(entity.outstanding(state))).isEqualTo(100);
+
+        var first = decide(new NodeCommand.Take(batch(1, 101, NOBODY), RECEIVED)).outgoing();
+
+        assertThat(first).hasSize(NodeReports.GONE_AT_ONCE);
+        assertThat(answer(first)).isEqualTo(100);
+        assertThat(state.past().peers()).isEqualTo(ReportedPeers.NONE);
+    }
+
+    @Test
+    void theFormerReleaseCanReadTheJournal() {
+        var event = (Reported) take(1, 1, NOBODY).getFirst();
+
+        assertThat(event.what().report()).isInstanceOf(Report.Unknown.class);
+        assertThat(event.understood()).isEqualTo(NOBODY);
+    }
+
+    /** As Tunnels do; how many there were, with those that were told in turn. */
+    private int answer(List<CommandEnvelope> told) {
+        int heard = told.size();
+        for (var envelope : told) {
+            var hear = (TunnelCommand.Hear) envelope.command();
+            heard +=
+                    answer(
+                            decide(
+                                            new NodeCommand.Told(
+                                                    hear.peer(),
+                                                    hear.said().getLast().account().report()))
+                                    .outgoing());
+        }
+        return heard;
     }
 
     private List<NodeEvent> take(long base, long first, Report... reports) {

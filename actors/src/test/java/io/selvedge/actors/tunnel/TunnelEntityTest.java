@@ -26,6 +26,8 @@ class TunnelEntityTest {
     private final TunnelEntity entity = new TunnelEntity();
     private TunnelState state = entity.empty();
     private long reports;
+    private Hlc clock = new Hlc(500, 0);
+    private String rule = "a rule";
 
     @Test
     void theEndOfWhatNeverWasIsNotTold() {
@@ -42,6 +44,26 @@ class TunnelEntityTest {
         assertThat(entity.decide(state, command).outgoing()).hasSize(1);
     }
 
+    @Test
+    void whatCarriedOnceAndIsFoundToCarryNothingIsLost() {
+        rule = Cause.found("nothing carries");
+
+        assertThat(hear(ONE, Stage.PLANNED, Stage.PLANNED))
+                .hasOnlyElementsOfType(TunnelEvent.Planned.class);
+        hear(ONE, Stage.ESTABLISHED);
+        assertThat(hear(ONE, Stage.PLANNED, Stage.PLANNED))
+                .hasSize(2)
+                .hasOnlyElementsOfType(TunnelEvent.Lost.class);
+    }
+
+    @Test
+    void whatIsDatedBeforeTheLastWordWasWhenItWasHeard() {
+        assertThat(hear(ONE, Stage.ESTABLISHED).getFirst().account().hlc()).isEqualTo(clock);
+        clock = Hlc.ZERO;
+
+        assertThat(hear(ONE, Stage.REMOVED).getFirst().account().hlc()).isEqualTo(new Hlc(900, 0));
+    }
+
     private List<TunnelEvent> hear(Subject reporter, Stage... stages) {
         var said = Stream.of(stages).map(stage -> report(reporter, stage)).toList();
         var peer = reporter.equals(ONE) ? OTHER : ONE;
@@ -56,10 +78,10 @@ class TunnelEntityTest {
                         reporter,
                         new ReportId(1, ++reports),
                         Way.NONE,
-                        Cause.of("a rule"),
+                        Cause.of(rule),
                         Instant.EPOCH,
-                        Hlc.ZERO,
-                        Instant.EPOCH);
+                        clock,
+                        Instant.ofEpochMilli(900));
         return new TunnelReport(stage, account);
     }
 }

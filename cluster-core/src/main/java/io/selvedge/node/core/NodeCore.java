@@ -158,6 +158,7 @@ public final class NodeCore {
                 records.forEach(record -> published.put(record.slot(), record));
                 effects.add(new NodeEffect.Publish(records));
             }
+            case NodeInput.ReportsDelivered(var whole) -> note(chronicle.delivered(whole));
             case NodeInput.PublishDue _ -> publishAgain();
             case NodeInput.PartStarted _ -> remind();
         }
@@ -255,12 +256,13 @@ public final class NodeCore {
         if (!reachability.sightings().isEmpty()) {
             effects.add(new NodeEffect.Sight(reachability.sightings()));
         }
-        note(chronicle.seen(seen.plan(), seen.observed(), seen.paths(), this::isDead));
+        note(chronicle.seen(seen.plan(), seen.observed(), seen.paths(), this::health));
     }
 
-    private boolean isDead(Subject peer) {
+    private Health health(Subject peer) {
         return probed.get(peer) instanceof LinkStates.Probed(var health, _)
-                && health == Health.DEAD;
+                ? health
+                : Health.UNKNOWN;
     }
 
     private void note(List<Report> reports) {

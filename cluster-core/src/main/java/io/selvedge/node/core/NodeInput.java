@@ -106,6 +106,13 @@ public sealed interface NodeInput {
         }
     }
 
+    /**
+     * Reports were acknowledged, and few wait.
+     *
+     * @param whole whether none was dropped since the last time
+     */
+    record ReportsDelivered(boolean whole) implements NodeInput {}
+
     /** That {@link NodeCore#PUBLISH_AGAIN} went by. */
     record PublishDue() implements NodeInput {}
 

@@ -16,6 +16,7 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -41,7 +42,7 @@ class AuditIT {
     @SuppressWarnings("NullAway.Init") // by up(), before any test
     private static LabUnderTest fabric;
 
-    @TempDir private Path folder = Path.of("");
+    @TempDir private static Path folder = Path.of("");
 
     @BeforeAll
     static void up(@TempDir Path manifests) throws IOException {
@@ -118,15 +119,9 @@ class AuditIT {
     @Test
     @Order(3)
     void aBackupComesBackAboveWhatTheFabricHolds() throws Exception {
-        var config = fabric.lab().files().resolve("nodes/cloud1/node.conf").toString();
-        var backup = folder.resolve("backup.jsonl.gz").toString();
-        assertThat(selvedge("authority", "export", "--config", config, backup))
-                .contains("read again and whole");
+        assertThat(backup("export")).contains("read again and whole");
         var before = fabric.operations();
-        loseJournal();
-        assertThat(selvedge("authority", "import", "--config", config, backup))
-                .contains("the authority goes on above what the fabric holds");
-        fabric.lab().process("cloud1").start();
+        restore();
         fabric.awaitCalm();
         assertThat(Await.until(LATER, () -> fates("beijing").contains("epoch-begun")))
                 .as("%s", fates("beijing"))
@@ -160,6 +155,32 @@ class AuditIT {
 
     @Test
     @Order(5)
+    void aTunnelOfABackupThatNoProcessRemembersIsNotShown() throws Exception {
+        assertThat(
+                        Await.until(
+                                LATER,
+                                () -> EDGES.stream().allMatch(edge -> outbox(edge, "depth") == 0)))
+                .isTrue();
+        for (var edge : List.of("edge1", "edge4")) {
+            fabric.lab().process(edge).kill();
+            fabric.lab().process(edge).start();
+            assertThat(Await.until(LATER, () -> outbox(edge, "depth") == 0)).isTrue();
+        }
+        restore();
+
+        assertThat(
+                        Await.until(
+                                LATER,
+                                () -> Collections.frequency(fates("edge1|edge4"), "removed") == 2))
+                .as("%s", history("edge1|edge4"))
+                .isTrue();
+        assertThat(statusAt(Instant.now()))
+                .contains("\"low\":\"edge1\",\"high\":\"edge2\"")
+                .doesNotContain("\"low\":\"edge1\",\"high\":\"edge4\"");
+    }
+
+    @Test
+    @Order(6)
     void aRebuiltAuthorityHearsOfTunnelsThatStoodAllAlong() throws Exception {
         var node = fabric.lab().files().resolve("nodes/cloud1");
 
@@ -175,13 +196,51 @@ class AuditIT {
     }
 
     @Test
-    @Order(6)
+    @Order(7)
     void noRelayIsSaidToCarryToAnEdgeThatIsCutOff() {
         var cut = Instant.now();
         fabric.lab().cut(Cut.of("edge3", null));
 
         assertThat(Await.until(LATER, () -> happenedSince("edge3|edge4", cut).contains("lost")))
                 .isTrue();
+    }
+
+    @Test
+    @Order(8)
+    void doctorNamesAnObjectThatIsRefused() throws Exception {
+        var config = fabric.lab().files().resolve("nodes/cloud1/node.conf");
+        var wrong =
+                Files.writeString(
+                        folder.resolve("wrong.yaml"),
+                        "{apiVersion: fabedge.io/v1alpha1, kind: Community, metadata: {name: x}, spec: {members: 7}}");
+        fabric.lab().applyManifests(wrong);
+        assertThat(
+                        Await.until(
+                                SOON,
+                                () ->
+                                        String.valueOf(body("checks").get("problems"))
+                                                .contains("wrong.yaml")))
+                .isTrue();
+
+        var doctor = ForkedSelvedge.start(folder.resolve("said"), "doctor", "--config=" + config);
+
+        assertThat(doctor.process().waitFor(60, TimeUnit.SECONDS)).isTrue();
+        assertThat(doctor.said()).contains("! wrong.yaml:1:", "not all that is wanted counts");
+    }
+
+    private String backup(String verb) throws IOException, InterruptedException {
+        var config = fabric.lab().files().resolve("nodes/cloud1/node.conf");
+        return selvedge(
+                "authority",
+                verb,
+                "--config=" + config,
+                folder.resolve("backup.jsonl.gz").toString());
+    }
+
+    private void restore() throws IOException, InterruptedException {
+        loseJournal();
+        assertThat(backup("import")).contains("the authority goes on above what the fabric holds");
+        fabric.lab().process("cloud1").start();
     }
 
     private static void loseJournal() throws IOException {

@@ -68,7 +68,7 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
 
         Behavior<ServicesActor.Command> services(Consumer<NodeInput> core);
 
-        Behavior<ReportsActor.Command> reports();
+        Behavior<ReportsActor.Command> reports(Consumer<NodeInput> core);
 
         /** Null on a node that leaves its way out to the host. */
         @Nullable Behavior<UplinksActor.RoundOver> uplinks(Consumer<NodeInput> core);
@@ -119,7 +119,7 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
         machine = context.spawn(part(family.machine(happened), self), "machine", blocking);
         paths = context.spawn(part(family.paths(happened), self), "paths", blocking);
         health = context.spawn(part(family.health(happened), self), "health", blocking);
-        reports = context.spawn(part(family.reports(), self), "reports", blocking);
+        reports = context.spawn(part(family.reports(happened), self), "reports", blocking);
 
         var uplinks = family.uplinks(happened);
         if (uplinks != null) {

@@ -217,8 +217,8 @@ record NodeParts(
     }
 
     @Override
-    public Behavior<ReportsActor.Command> reports() {
-        return desk.behavior(settings, identity, board, cluster.reports());
+    public Behavior<ReportsActor.Command> reports(Consumer<NodeInput> core) {
+        return desk.behavior(settings, identity, board, core, cluster.reports());
     }
 
     @Override

@@ -7,6 +7,7 @@ import akka.actor.typed.javadsl.Behaviors;
 import io.selvedge.disk.FolderDisk;
 import io.selvedge.model.Cause;
 import io.selvedge.model.Report;
+import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.fabric.GossipSocket;
 import io.selvedge.node.report.Intake;
 import io.selvedge.node.report.Refusals;
@@ -21,6 +22,7 @@ import io.selvedge.report.OutboxSettings;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,6 +71,7 @@ final class ReportDesk {
             NodeSettings settings,
             Identity identity,
             StatusBoard board,
+            Consumer<NodeInput> core,
             @Nullable ReportSink sink) {
         return Behaviors.setup(_ ->
                 ReportsActor.create(
@@ -95,6 +98,7 @@ final class ReportDesk {
                                                 board.faults()),
                                 sink,
                                 board,
+                                core,
                                 InstantSource.system(),
                                 random.nextLong())));
     }

@@ -212,7 +212,7 @@ class NodeGuardianTest {
         }
 
         @Override
-        public Behavior<ReportsActor.Command> reports() {
+        public Behavior<ReportsActor.Command> reports(Consumer<NodeInput> core) {
             return forward(reports);
         }
 

@@ -20,6 +20,7 @@ import io.selvedge.model.Cause;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Report;
 import io.selvedge.model.Subject;
+import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.status.StatusBoard;
 import io.selvedge.report.Outbox;
 import io.selvedge.report.OutboxSettings;
@@ -31,6 +32,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +45,9 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
     private static final Duration TICK = Duration.ofMillis(500);
 
     private static final int REFUSALS_EVERY = 20;
+
+    /** Reports that wait in an outbox which has room, however small it is. */
+    private static final int FEW = 48;
 
     /** Ticks between two tries of a disk that fails. */
     private static final int DISK_PAUSE = 10;
@@ -91,6 +96,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
             Transport.Opener transports,
             @Nullable ReportSink sink,
             StatusBoard board,
+            Consumer<NodeInput> core,
             InstantSource wall,
             long nonce) {}
 
@@ -105,6 +111,8 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
     private @Nullable String failure;
     private int ticks;
     private int diskPause;
+    private long droppedBefore;
+    private boolean acknowledged;
 
     private ReportsActor(ActorContext<Command> context, TimerScheduler<Command> timers, Parts parts)
             throws IOException {
@@ -162,7 +170,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
                 .onMessage(Bindable.class, this::onBindable)
                 .onMessage(Believe.class, this::onBelieve)
                 .onMessage(Reach.class, this::onReach)
-                .onSignal(PreRestart.class, _ -> release())
+                .onSignal(PreRestart.class, _ -> onRestart())
                 .onSignal(PostStop.class, _ -> release())
                 .build();
     }
@@ -178,6 +186,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
         }
         write();
         send();
+        tellIfDelivered();
         leaveStatus();
         compareClocks();
         parts.board().heartbeats().beat("reports");
@@ -190,12 +199,29 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
         var known = view;
         var from = answer.from();
         if (forThisNode && known != null && Gateways.isGateway(known, from.address(), from.key())) {
+            int waited = outbox.status().depth();
             outbox.received(answer.message(), millis());
+            acknowledged |= outbox.status().depth() < waited;
             time.told(answer.message().now(), millis());
             write();
             send();
         }
         return this;
+    }
+
+    private void tellIfDelivered() {
+        var status = outbox.status();
+        if (acknowledged && status.depth() <= FEW) {
+            acknowledged = false;
+            parts.core().accept(new NodeInput.ReportsDelivered(status.dropped() == droppedBefore));
+            droppedBefore = status.dropped();
+        }
+    }
+
+    /** What did not rest on disk ends with it. */
+    private Behavior<Command> onRestart() throws IOException {
+        parts.core().accept(new NodeInput.ReportsDelivered(false));
+        return release();
     }
 
     private Behavior<Command> onBindable(Bindable bindable) throws IOException {

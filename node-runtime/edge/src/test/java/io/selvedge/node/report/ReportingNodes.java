@@ -9,14 +9,17 @@ import io.selvedge.disk.MemoryDisk;
 import io.selvedge.fabric.record.RecordSigner;
 import io.selvedge.model.Cause;
 import io.selvedge.model.Report;
+import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.status.StatusBoard;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.report.OutboxSettings;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Queue;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /** Nodes of a small fabric that report to its connector, which is the first of them. */
@@ -37,7 +40,11 @@ public final class ReportingNodes implements AutoCloseable {
     }
 
     /** An actor and what it is fed by. */
-    public record Life(ActorRef<ReportsActor.Command> actor, Intake intake, StatusBoard board) {
+    public record Life(
+            ActorRef<ReportsActor.Command> actor,
+            Intake intake,
+            StatusBoard board,
+            Queue<NodeInput> told) {
         public void report(List<Report> reports) {
             intake.offer(reports);
         }
@@ -65,6 +72,7 @@ public final class ReportingNodes implements AutoCloseable {
             @Nullable ReportSink sink,
             Intake intake) {
         var board = new StatusBoard();
+        var told = new ConcurrentLinkedQueue<NodeInput>();
         board.faults()
                 .tell((part, words, mended) ->
                         intake.offer(new Report.Fault(part, mended, Cause.of(words))));
@@ -81,12 +89,13 @@ public final class ReportingNodes implements AutoCloseable {
                                         network,
                                         sink,
                                         board,
+                                        told::add,
                                         InstantSource.system(),
                                         1_000L * ++lives)));
         actor.tell(new ReportsActor.Believe(fabric.view()));
         actor.tell(new ReportsActor.Bindable(fabric.address(node)));
         actor.tell(new ReportsActor.Reach(new TreeSet<>(Set.of(SmallFabric.subject(0)))));
-        return new Life(actor, intake, board);
+        return new Life(actor, intake, board, told);
     }
 
     /** Ends the actor, and waits until it has. */

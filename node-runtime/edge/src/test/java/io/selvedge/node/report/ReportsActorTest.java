@@ -12,6 +12,7 @@ import io.selvedge.model.Cause;
 import io.selvedge.model.Hlc;
 import io.selvedge.model.Report;
 import io.selvedge.model.Reported;
+import io.selvedge.node.core.NodeInput.ReportsDelivered;
 import io.selvedge.node.report.ReportingNodes.Life;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.report.OutboxLine;
@@ -80,6 +81,22 @@ class ReportsActorTest {
         cut.set(false);
         await().atMost(PATIENCE).until(() -> count() == 50 && second.isEmpty());
         assertThat(journaled().stream().filter(report -> report instanceof Report.Gap)).isEmpty();
+    }
+
+    @Test
+    void thatReportsWereDroppedIsToldOnceWhenTheRestHasArrived() {
+        var intake = new Intake(2);
+        intake.offer(decisions(0, 5));
+        var edge = nodes.live(1, disk, fabric.signer(1), null, intake);
+        await().atMost(PATIENCE).until(() -> edge.depth() > 2);
+        assertThat(edge.told()).isEmpty();
+
+        connector();
+        await().atMost(PATIENCE).until(() -> edge.told().size() >= 1);
+        edge.report(decisions(5, 6));
+        await().atMost(PATIENCE).until(() -> edge.told().size() >= 2);
+
+        assertThat(edge.told()).startsWith(new ReportsDelivered(false), new ReportsDelivered(true));
     }
 
     @Test
