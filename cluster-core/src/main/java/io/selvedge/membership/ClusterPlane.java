@@ -63,6 +63,7 @@ public final class ClusterPlane implements AutoCloseable {
     private final InReach inReach;
     private final Tenant tenant;
     private final Config config;
+    private final SilentNodes silentNodes = new SilentNodes();
 
     /** Its priority is that of all threads that it leads to: what moves packets goes first. */
     @SuppressWarnings("ThreadPriorityCheck") // a share of the time; nothing rests on an order
@@ -160,18 +161,19 @@ public final class ClusterPlane implements AutoCloseable {
                     new IllegalStateException("the cluster plane is starting"));
         }
         var answers = address(node) + "/user/" + Answers.NAME;
-        return Patterns.ask(current.system().actorSelection(answers), line, patience)
-                .toCompletableFuture()
+        var door = new InetSocketAddress(node.toInetAddress(), settings.port());
+        var asked = Patterns.ask(current.system().actorSelection(answers), line, patience);
+        return silentNodes
+                .await(door, asked.toCompletableFuture())
                 // An actor system that ends meanwhile takes its own clock along.
                 .orTimeout(patience.toMillis() * 2, TimeUnit.MILLISECONDS)
                 .thenApply(String.class::cast)
                 .exceptionallyComposeAsync(
-                        silent -> CompletableFuture.failedFuture(known(node, silent)),
+                        silent -> CompletableFuture.failedFuture(known(door, silent)),
                         look -> Thread.ofVirtual().name("stranger").start(look));
     }
 
-    private Throwable known(IpAddress node, Throwable silent) {
-        var door = new InetSocketAddress(node.toInetAddress(), settings.port());
+    private Throwable known(InetSocketAddress door, Throwable silent) {
         return new ForeignCa(settings.stores()).answersAt(door)
                 ? new IllegalStateException(
                         "its certificate is of another CA than this node's; see 'The CA is lost' in docs/authority-backup.md",

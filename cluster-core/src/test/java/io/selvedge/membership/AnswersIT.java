@@ -12,6 +12,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletionException;
@@ -49,6 +50,9 @@ class AnswersIT {
         await().until(() -> !other.uptime().isZero());
         assertThatThrownBy(() -> ask(other, EDGE1, 2)).isInstanceOf(CompletionException.class);
         assertThatThrownBy(() -> ask(cloud, EDGE3, 1)).isInstanceOf(CompletionException.class);
+        assertThatThrownBy(() -> ask(cloud, EDGE3, 20))
+                .as("nobody waits twice for the dead")
+                .hasRootCauseInstanceOf(ConnectException.class);
     }
 
     @Test
