@@ -25,7 +25,8 @@ record Newcomer(LabPaths paths, String authority, String name) {
             var invite = new ProcessBuilder(command).redirectErrorStream(true).start();
             try (var said = invite.inputReader(StandardCharsets.UTF_8)) {
                 var joined = typed(invitation(said));
-                said.lines().forEach(_ -> {}); // until it has heard that the node has its answer
+                // Until it has heard that the node has its answer; it would stay for others, too.
+                var _ = said.lines().anyMatch(line -> line.startsWith(name + " joined"));
                 return joined;
             } finally {
                 invite.destroy();

@@ -123,7 +123,10 @@ final class InviteCommand implements Callable<Integer> {
                 var still = expected(enrolment);
                 expected.removeAll(still);
                 for (var name : expected) {
-                    all &= tell(name, enrolment);
+                    all &= tell(name, enrolment) || (!names.isEmpty() && !names.contains(name));
+                }
+                if (listener == null && !names.isEmpty()) {
+                    still.retainAll(names); // Who answers stays for the others.
                 }
                 expected = still;
             }
