@@ -85,8 +85,9 @@ public record TokenJoining(Entrance entrance, Path tokenFile, Path folder) {
     private String claim(String token, String name) throws IOException {
         var parts = token.split("\\.", -1);
         if (parts.length == 3
-                && JSON.std.mapFrom(Base64.getUrlDecoder().decode(parts[1])).get("kubernetes.io")
-                        instanceof Map<?, ?> bound
+                && JSON.std.anyFrom(Base64.getUrlDecoder().decode(parts[1]))
+                        instanceof Map<?, ?> claims
+                && claims.get("kubernetes.io") instanceof Map<?, ?> bound
                 && bound.get("node") instanceof Map<?, ?> node
                 && node.get(name) instanceof String value) {
             return value;

@@ -20,7 +20,10 @@ record Told(Map<?, ?> fields) {
     /** An {@link IllegalArgumentException} when it is no object. */
     static Told parse(String json) {
         try {
-            return new Told(JSON.std.mapFrom(json));
+            if (JSON.std.anyFrom(json) instanceof Map<?, ?> fields) {
+                return new Told(fields);
+            }
+            throw new IllegalArgumentException("another node told no object");
         } catch (IOException senseless) {
             throw new IllegalArgumentException("another node told no object", senseless);
         }

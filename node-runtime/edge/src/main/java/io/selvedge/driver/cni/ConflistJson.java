@@ -70,7 +70,8 @@ final class ConflistJson {
     static Optional<Conflist> parse(String text, StickyIpam addresses) {
         try {
             var list = JSON.std.mapFrom(text);
-            if (list.get("plugins") instanceof List<?> plugins
+            if (list != null
+                    && list.get("plugins") instanceof List<?> plugins
                     && plugins.getFirst() instanceof Map<?, ?> bridge
                     && bridge.get("ipam") instanceof Map<?, ?> ipam
                     && ipam.get("ranges") instanceof List<?> ranges
