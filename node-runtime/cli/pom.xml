@@ -114,17 +114,9 @@
 
   <profiles>
     <profile>
-      <!-- ./selvedge fuzz [SECONDS [DOOR]]: nothing but this needs Jazzer. -->
+      <!-- ./selvedge fuzz [SECONDS [DOOR]] -->
       <id>fuzz</id>
       <properties><fuzz.seconds>60</fuzz.seconds><fuzz.door>.*</fuzz.door></properties>
-      <dependencies>
-        <dependency>
-          <groupId>com.code-intelligence</groupId>
-          <artifactId>jazzer</artifactId>
-          <version>${jazzer.version}</version>
-          <scope>test</scope>
-        </dependency>
-      </dependencies>
       <build>
         <plugins>
           <plugin>
@@ -159,6 +151,7 @@
       <dependencies>
         <dependency><groupId>io.selvedge</groupId><artifactId>edge</artifactId><type>test-jar</type><scope>test</scope></dependency>
         <dependency><groupId>io.selvedge</groupId><artifactId>cloud</artifactId><type>test-jar</type><scope>test</scope></dependency>
+        <dependency><groupId>com.code-intelligence</groupId><artifactId>jazzer</artifactId><version>${jazzer.version}</version><scope>test</scope></dependency>
       </dependencies>
     </profile>
   </profiles>

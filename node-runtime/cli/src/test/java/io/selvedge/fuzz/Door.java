@@ -14,6 +14,7 @@ import io.selvedge.dns.message.ResponseWriter;
 import io.selvedge.dns.message.WireAnswer;
 import io.selvedge.dns.zone.ZoneSettings;
 import io.selvedge.dns.zone.Zones;
+import io.selvedge.driver.pods.CriParsers;
 import io.selvedge.explain.Circumstances;
 import io.selvedge.explain.Explainer;
 import io.selvedge.fabric.gossip.GossipSettings;
@@ -28,6 +29,9 @@ import io.selvedge.join.JoinRequest;
 import io.selvedge.manifests.ManifestReader;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Version;
+import io.selvedge.node.AnswerParsers;
+import io.selvedge.node.paths.PathParsers;
+import io.selvedge.node.renewal.RenewalParsers;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.pki.CertificateRequest;
@@ -59,6 +63,11 @@ enum Door {
     REPORT(in -> ReportCodec.decode(Bytes.of(in)), MalformedRecord.class),
     REPORT_MESSAGE(in -> ReportMessageCodec.decode(Bytes.of(in)), MalformedRecord.class),
     LAN(in -> Fixtures.overhear(Bytes.of(in)), None.class),
+    STUN(PathParsers::stun, None.class),
+    IKE_STREAM(PathParsers::stream, IOException.class),
+    ANSWER(in -> AnswerParsers.read(text(in)), IllegalArgumentException.class),
+    RENEWAL(in -> RenewalParsers.read(text(in)), IllegalArgumentException.class),
+    CRI(CriParsers::read, IOException.class),
     DNS_QUERY(Fixtures::resolve, None.class),
     DNS_RESPONSE(Door::response, None.class),
     VICI(in -> Fixtures.DAEMON.answer(in), IOException.class),
@@ -131,6 +140,7 @@ enum Door {
 
     /** What those need that do not read bytes alone. */
     private static final class Fixtures {
+        static final String PROCESS = "fuzz-" + ProcessHandle.current().pid();
         static final AuditApi API =
                 new AuditApi(
                         new Story().trail(),
@@ -152,7 +162,7 @@ enum Door {
                         new ServiceFacts(Services.NONE, FABRIC.view(), FABRIC.plan(1), Map.of()));
         static final ResponseWriter WRITER = new ResponseWriter();
         static final FabricNode NODE = node();
-        static final RawDaemon DAEMON = RawDaemon.start(Path.of("target", "fuzz.vici"));
+        static final RawDaemon DAEMON = RawDaemon.start(Path.of("target", PROCESS + ".vici"));
         static final Path LINES = lines();
         static final String CA_KEY =
                 CertificateAuthority.create("fuzz", Instant.EPOCH, new SecureRandom()).keyPem();
@@ -194,7 +204,7 @@ enum Door {
         }
 
         private static Path lines() {
-            var path = Path.of("target", "fuzz.lines");
+            var path = Path.of("target", PROCESS + ".lines");
             try {
                 LineServer.open(path, LineServer.Answers.of(API::line));
                 return path;

@@ -26,6 +26,7 @@ public final class Fuzzing {
     /** What Jazzer calls first, in a process of its own. */
     public static void fuzzerInitialize(String[] arguments) {
         door = Door.valueOf(arguments[0]);
+        door.take(new byte[0]); // Its fixtures are made before the time counts.
     }
 
     /** What Jazzer calls with each input. */
@@ -42,7 +43,8 @@ public final class Fuzzing {
         var wanted = Pattern.compile(arguments[1], Pattern.CASE_INSENSITIVE);
         var broken = new ArrayList<Door>();
         for (var each : Door.values()) {
-            if (wanted.matcher(each.name()).matches() && !holds(each, arguments[0])) {
+            if (wanted.matcher(each.name()).matches()
+                    && jazzer(each, arguments[0], 0).inheritIO().start().waitFor() != 0) {
                 broken.add(each);
             }
         }
@@ -50,8 +52,8 @@ public final class Fuzzing {
         System.exit(broken.isEmpty() ? 0 : 1);
     }
 
-    private static boolean holds(Door door, String seconds)
-            throws IOException, InterruptedException {
+    /** Ends with 0 when the door held; a seed of 0 is a new one each time. */
+    static ProcessBuilder jazzer(Door door, String seconds, int seed) throws IOException {
         var found = Files.createDirectories(folder(FOUND, door));
         var command =
                 List.of(
@@ -60,6 +62,7 @@ public final class Fuzzing {
                         "-Xmx1g",
                         "-XX:+UseSerialGC",
                         "-Xshare:off",
+                        "-XX:TieredStopAtLevel=1",
                         "--enable-native-access=ALL-UNNAMED",
                         "--sun-misc-unsafe-memory-access=allow",
                         "-cp",
@@ -72,8 +75,9 @@ public final class Fuzzing {
                         "-artifact_prefix=" + found + "-",
                         "-max_total_time=" + seconds,
                         "-print_final_stats=1",
+                        "-seed=" + seed,
                         found.toString(),
                         folder(KEPT, door).toString());
-        return new ProcessBuilder(command).inheritIO().start().waitFor() == 0;
+        return new ProcessBuilder(command);
     }
 }

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.paths;
+
+import io.selvedge.model.IpAddress;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+
+/** What anybody on the WAN can have this package read, for the fuzzer. */
+public final class PathParsers {
+    private PathParsers() {}
+
+    public static void stun(byte[] input) {
+        StunMessage.answer(input, new InetSocketAddress(InetAddress.getLoopbackAddress(), 1));
+        StunMessage.read(input, new byte[StunMessage.ID_SIZE], IpAddress.parse("127.0.0.1"));
+    }
+
+    /** Throws at the end, at the latest. */
+    public static void stream(byte[] input) throws IOException {
+        try (var socket =
+                new Socket() {
+                    @Override
+                    public InputStream getInputStream() {
+                        return new ByteArrayInputStream(input);
+                    }
+
+                    @Override
+                    public OutputStream getOutputStream() {
+                        return OutputStream.nullOutputStream();
+                    }
+                }) {
+            var stream = IkeStream.accepted(socket);
+            while (true) {
+                stream.read();
+            }
+        }
+    }
+}

@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.renewal;
+
+import java.util.Set;
+
+/** What reads a renewal, for the fuzzer. */
+public final class RenewalParsers {
+    private RenewalParsers() {}
+
+    public static void read(String line) {
+        Renewal.read(line, _ -> true, Set::of);
+    }
+}
