@@ -8,7 +8,6 @@ import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Report.Way;
 import io.selvedge.model.Subject;
 import io.selvedge.paths.Association;
-import io.selvedge.paths.Health;
 import io.selvedge.paths.Observed;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.plan.PeerPlan;
@@ -20,7 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +34,7 @@ public final class Chronicle {
 
     private @Nullable Plan plan;
     private long epoch;
+    private Map<Subject, Long> proven = Map.of();
     private boolean lost;
     private boolean retelling;
     private @Nullable Subject retoldUpTo;
@@ -122,19 +122,21 @@ public final class Chronicle {
         return reports;
     }
 
+    /** Which paths by a relay, known by since when they are taken, were seen to carry. */
+    public void proven(Map<Subject, Long> paths) {
+        proven = paths;
+    }
+
     /**
      * What became of the paths since the last look.
      *
      * @param held the plan that the machine still holds, which may be older than the last one: of a
      *     peer that was given up since there is nothing more to tell
-     * @param health what probes say of a peer: a relay that stands says nothing of what is behind
-     *     it
+     * @param dead whether no probe of a peer is answered: a relay that stands says nothing of what
+     *     is behind it
      */
     public List<Report> seen(
-            Plan held,
-            Observed observed,
-            Map<String, PeerPath> paths,
-            Function<Subject, Health> health) {
+            Plan held, Observed observed, Map<String, PeerPath> paths, Predicate<Subject> dead) {
         var reports = new ArrayList<Report>();
         var wanted = plan == null ? held : plan;
         for (var peer : held.peers().values()) {
@@ -142,14 +144,20 @@ public final class Chronicle {
             if (path == null || !wanted.peers().containsKey(peer.peer())) {
                 continue;
             }
-            var way = way(path, health.apply(peer.peer()));
+            var way = way(path, dead.test(peer.peer()));
             var before = carriages.getOrDefault(peer.peer(), Carriage.NONE);
             if (way == Way.RELAY
-                    && before.way() == Way.NONE
-                    && health.apply(peer.peer()) == Health.UNKNOWN) {
+                    && before.way() != Way.RELAY
+                    && !Objects.equals(proven.get(peer.peer()), path.sinceMillis())) {
                 continue;
             }
-            var now = new Carriage(way, Set.copyOf(path.childIds()), ends(peer, observed));
+            // A connection that succeeds another has no ends while the former still carries.
+            var ends = ends(peer, observed);
+            var now =
+                    new Carriage(
+                            way,
+                            Set.copyOf(path.childIds()),
+                            ends.isEmpty() ? before.ends() : ends);
             carriages.put(peer.peer(), now);
             var stage = stage(before, now);
             if (unseen.remove(peer.peer())) {
@@ -185,7 +193,7 @@ public final class Chronicle {
         if (!isOwn(now.way())) {
             return null;
         }
-        if (!before.ends().containsAll(now.ends())) {
+        if (!before.ends().isEmpty() && !before.ends().containsAll(now.ends())) {
             return Stage.MOVED;
         }
         return before.children().containsAll(now.children()) ? null : Stage.REKEYED;
@@ -218,11 +226,11 @@ public final class Chronicle {
         return ends;
     }
 
-    private static Way way(PeerPath path, Health health) {
+    private static Way way(PeerPath path, boolean dead) {
         return switch (path.way()) {
             case DIRECT -> Way.DIRECT;
             case LAN -> Way.LAN;
-            case RELAY -> health == Health.DEAD ? Way.NONE : Way.RELAY;
+            case RELAY -> dead ? Way.NONE : Way.RELAY;
             case NONE -> Way.NONE;
         };
     }

@@ -8,7 +8,6 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.paths.Association;
-import io.selvedge.paths.Health;
 import io.selvedge.paths.Observed;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.plan.Fabrics;
@@ -22,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** What a node reports of its plans and of the tunnel to node 2. */
@@ -33,7 +33,12 @@ class ChronicleTest {
 
     private final Plan plan = plan(Map.of("line", List.of(1, 2)));
     private final Chronicle chronicle = new Chronicle();
-    private Health health = Health.CARRIES;
+    private boolean dead;
+
+    @BeforeEach
+    void proveTheRelay() {
+        chronicle.proven(Map.of(Fabrics.subject(2), 0L));
+    }
 
     @Test
     void aPlanIsReportedWithWhatItChangesAndWhy() {
@@ -109,14 +114,23 @@ class ChronicleTest {
     @Test
     void aRelayCarriesOnlyToWhoAnswers() {
         chronicle.planned(plan);
-        health = Health.UNKNOWN;
+        see(PeerPath.Way.DIRECT, up(1, "10.99.2.2"));
+        chronicle.proven(Map.of(Fabrics.subject(2), -9L));
         assertThat(see(PeerPath.Way.RELAY)).isEmpty();
-        health = Health.CARRIES;
-        assertThat(see(PeerPath.Way.RELAY)).startsWith("RELAYED RELAY as found");
-        health = Health.DEAD;
+        dead = true;
         assertThat(see(PeerPath.Way.RELAY)).isEqualTo("LOST NONE nothing carries");
-        health = Health.CARRIES;
+        dead = false;
+        proveTheRelay();
         assertThat(see(PeerPath.Way.RELAY)).startsWith("RELAYED");
+    }
+
+    @Test
+    void aConnectionThatSucceedsAnotherBetweenTheSameAddressesHasNotMoved() {
+        chronicle.planned(plan);
+        see(PeerPath.Way.DIRECT, up(1, "10.99.2.2"));
+
+        assertThat(see(PeerPath.Way.DIRECT)).isEmpty();
+        assertThat(see(PeerPath.Way.DIRECT, up(2, "10.99.2.2"))).startsWith("REKEYED");
     }
 
     @Test
@@ -183,7 +197,7 @@ class ChronicleTest {
         }
         var path = new PeerPath("node2", PeerPath.State.UP, way, ids, ids, 0);
         var observed = new Observed(List.of(), List.of(associations), new TreeSet<>());
-        var reports = chronicle.seen(plan, observed, Map.of("node2", path), _ -> health);
+        var reports = chronicle.seen(plan, observed, Map.of("node2", path), _ -> dead);
         assertThat(reports).hasSizeLessThan(2);
         return reports.isEmpty() ? "" : words((Report.Tunnel) reports.getFirst());
     }

@@ -5,6 +5,7 @@ package io.selvedge.actors.audit;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What is so, from an event on until another says otherwise. Kept as JSON: cases and fields are
@@ -29,14 +30,19 @@ public sealed interface Fact {
             List<String> connectors)
             implements Fact {}
 
-    /** A node is wanted, and as what. */
+    /**
+     * A node is wanted, and as what.
+     *
+     * @param backbone subjects; null in what a former release wrote
+     */
     record OfNode(
             String name,
             List<String> roles,
             String site,
             String zone,
             String region,
-            List<String> communities)
+            List<String> communities,
+            @Nullable List<String> backbone)
             implements Fact {}
 
     /** A node has addresses. */
@@ -45,8 +51,17 @@ public sealed interface Fact {
     /** A node cannot have what it claims. */
     record Problem(String says) implements Fact {}
 
-    /** A tunnel, as one of its ends, a subject, sees it; by which way, in words. */
-    record TunnelEnd(String reporter, TunnelHealth health, String detail) implements Fact {}
+    /**
+     * A tunnel, as one of its ends, a subject, sees it; by which way, in words.
+     *
+     * @param undated whether it was found so, with no word of how it stood before
+     */
+    record TunnelEnd(String reporter, TunnelHealth health, String detail, boolean undated)
+            implements Fact {
+        public TunnelEnd(String reporter, TunnelHealth health, String detail) {
+            this(reporter, health, detail, false);
+        }
+    }
 
     /** A Community is wanted; members by subject. */
     record OfCommunity(List<String> members) implements Fact {}

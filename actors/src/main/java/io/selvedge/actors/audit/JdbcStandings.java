@@ -70,7 +70,8 @@ final class JdbcStandings implements AutoCloseable {
             update.setLong(6, before.begins());
             update.executeUpdate();
         }
-        insert(happening, standing, begins, ends);
+        var fact = standing.after(before == null ? null : before.fact());
+        insert(happening, new Standing(standing.part(), fact), begins, ends);
     }
 
     private void insert(Happening happening, Standing standing, long begins, long ends)

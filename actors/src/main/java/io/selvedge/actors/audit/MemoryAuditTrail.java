@@ -94,7 +94,9 @@ public final class MemoryAuditTrail implements AuditTrail, Recorder, DisplayName
                         && (known == null || known.millis() <= happening.millis())
                         && !standing.goesOn(stood(stands.get(part)))) {
                     last.put(part, happening);
-                    stands.put(part, standing);
+                    stands.put(
+                            part,
+                            new Standing(standing.part(), standing.after(stood(stands.get(part)))));
                 }
             }
         }

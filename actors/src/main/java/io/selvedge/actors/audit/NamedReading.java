@@ -37,7 +37,7 @@ final class NamedReading {
     private static EventReading declared(Mandate mandate, String with, int count, Fact fact) {
         return said("it is wanted, " + with.formatted(count))
                 .wanted(mandate, "its manifest says so")
-                .standing(new Standing(WANTED, fact));
+                .standing(new Standing(WANTED, fact, fact instanceof Fact.OfCommunity));
     }
 
     private static EventReading removed(Mandate mandate) {

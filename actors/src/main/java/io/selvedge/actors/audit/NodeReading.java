@@ -141,6 +141,7 @@ final class NodeReading {
                 node.site(),
                 node.zone(),
                 node.region(),
-                texts(spec.communities()));
+                texts(spec.communities()),
+                texts(spec.backbone()));
     }
 }

@@ -18,6 +18,16 @@ public record Standing(String part, @Nullable Fact fact, boolean isFound) {
 
     /** Whether what stood before goes on. */
     boolean goesOn(@Nullable Fact before) {
-        return isFound && fact != null && fact.equals(before);
+        return isFound
+                && fact != null
+                && before != null
+                && (fact.equals(before) || before.equals(after(null)));
+    }
+
+    /** What stands in place of what stood before. */
+    @Nullable Fact after(@Nullable Fact before) {
+        return isFound && before == null && fact instanceof Fact.TunnelEnd end
+                ? new Fact.TunnelEnd(end.reporter(), end.health(), end.detail(), true)
+                : fact;
     }
 }

@@ -15,8 +15,10 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -34,6 +36,7 @@ final class StatusAssembly {
     private final Map<String, String> problems = new HashMap<>();
     private final Map<String, Stood> wanted = new TreeMap<>();
     private final Map<String, List<End>> ends = new TreeMap<>();
+    private final Set<List<String>> undated = new HashSet<>();
     private final List<Stood> communities = new ArrayList<>();
     private final SortedMap<String, Service> services = new TreeMap<>();
     private Fact.@Nullable OfFabric fabric;
@@ -48,9 +51,13 @@ final class StatusAssembly {
                 granted.put(id, stood.since());
             }
             case Fact.Problem(var says) -> problems.put(id, says);
-            case Fact.TunnelEnd(var reporter, var health, var detail) ->
-                    ends.computeIfAbsent(id, _ -> new ArrayList<>())
-                            .add(new End(reporter, health, detail, stood.since()));
+            case Fact.TunnelEnd(var reporter, var health, var detail, var isUndated) -> {
+                ends.computeIfAbsent(id, _ -> new ArrayList<>())
+                        .add(new End(reporter, health, detail, stood.since()));
+                if (isUndated) {
+                    undated.add(List.of(id, reporter));
+                }
+            }
             case Fact.OfCommunity _ -> communities.add(stood);
             case Fact.OfService(var ips, var ports, var pods) ->
                     services.merge(
@@ -116,8 +123,8 @@ final class StatusAssembly {
                         names.getFirst(),
                         names.getLast(),
                         seen.stream().map(End::state).min(Comparator.naturalOrder()).orElseThrow(),
-                        seen.stream().map(End::since).max(Comparator.naturalOrder()).orElseThrow(),
-                        isBackbone(node(ends.getFirst()), node(ends.getLast())),
+                        since(id, seen),
+                        isBackbone(ends.getFirst(), ends.getLast()),
                         seen.stream()
                                 .map(end ->
                                         new End(
@@ -129,10 +136,27 @@ final class StatusAssembly {
                                 .toList()));
     }
 
-    /** Nodes hold tunnels to connectors and to members of their Communities; others are this. */
-    private static boolean isBackbone(Fact.@Nullable OfNode a, Fact.@Nullable OfNode b) {
+    /** Of the last change; an end that found it as the other had said tells of none. */
+    private Instant since(String id, List<End> said) {
+        var byTime = said.stream().sorted(Comparator.comparing(End::since)).toList();
+        var last = byTime.getLast();
+        boolean confirms =
+                undated.contains(List.of(id, last.reporter()))
+                        && last.state() == byTime.getFirst().state();
+        return (confirms ? byTime.getFirst() : last).since();
+    }
+
+    private static boolean mayName(Fact.OfNode node, String peer) {
+        return node.backbone() == null || node.backbone().contains(peer);
+    }
+
+    /** One that a grant names, and that no connector and no Community has a use for. */
+    private boolean isBackbone(String one, String other) {
+        var a = node(one);
+        var b = node(other);
         return a != null
                 && b != null
+                && (mayName(a, other) || mayName(b, one))
                 && !a.roles().contains(CONNECTOR)
                 && !b.roles().contains(CONNECTOR)
                 && Collections.disjoint(a.communities(), b.communities());

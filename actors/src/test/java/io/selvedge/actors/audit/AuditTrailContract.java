@@ -58,6 +58,19 @@ abstract class AuditTrailContract {
     }
 
     @Test
+    void whoFindsATunnelAsTheOtherSaidDoesNotMakeItYounger() throws Exception {
+        record(past.hour());
+        record(
+                List.of(
+                        past.told(1, 2, Stage.REMOVED, 12),
+                        past.told(1, 2, Stage.ESTABLISHED, 13),
+                        past.found(2, 1, Stage.ESTABLISHED, 14),
+                        past.found(2, 1, Stage.ESTABLISHED, 15)));
+
+        assertThat(trail().statusAt(minute(16)).tunnels().getFirst().since()).isEqualTo(minute(13));
+    }
+
+    @Test
     void everyFieldComesBack() throws Exception {
         var happenings = past.hour();
         record(happenings);

@@ -24,6 +24,7 @@ class StatusAssemblyTest {
         tunnel("a", "b");
         tunnel("a", "c");
         tunnel("a", "hub");
+        tunnel("b", "c"); // of a Community that is gone, and they have yet to hear of that
         assertThat(assembly.at(Instant.EPOCH).tunnels())
                 .filteredOn(Tunnel::backbone)
                 .extracting(Tunnel::low, Tunnel::high)
@@ -38,13 +39,16 @@ class StatusAssemblyTest {
                 new Stood(
                         new EntityId(EntityKind.NODE, "a"),
                         later,
-                        new Fact.OfNode("a", List.of("edge"), "", "", "", List.of("line"))));
+                        new Fact.OfNode(
+                                "a", List.of("edge"), "", "", "", List.of("line"), List.of())));
 
         assertThat(assembly.at(later).nodes().getFirst().since()).isEqualTo(Instant.EPOCH);
     }
 
     private void node(String name, String role, String... communities) {
-        var fact = new Fact.OfNode(name, List.of(role), "", "", "", List.of(communities));
+        var fact =
+                new Fact.OfNode(
+                        name, List.of(role), "", "", "", List.of(communities), List.of("a"));
         add(EntityKind.NODE, name, fact);
     }
 

@@ -65,6 +65,7 @@ public final class NodeCore {
     private @Nullable View view;
     private @Nullable Services services;
     private Map<Subject, LinkStates.Probed> probed = Map.of();
+    private NodeInput.@Nullable PathsSeen looked;
     private @Nullable IpAddress bound;
     private boolean unplanned;
     private Set<IpAddress> silent = Set.of();
@@ -113,6 +114,10 @@ public final class NodeCore {
             case NodeInput.Probed(var peers) -> {
                 probed = peers;
                 serve();
+            }
+            case NodeInput.RelaysProven(var paths) -> {
+                chronicle.proven(paths);
+                notePaths();
             }
             case NodeInput.Said(var payload) -> {
                 said.put(payload.type(), payload);
@@ -256,13 +261,19 @@ public final class NodeCore {
         if (!reachability.sightings().isEmpty()) {
             effects.add(new NodeEffect.Sight(reachability.sightings()));
         }
-        note(chronicle.seen(seen.plan(), seen.observed(), seen.paths(), this::health));
+        looked = seen;
+        notePaths();
     }
 
-    private Health health(Subject peer) {
+    private void notePaths() {
+        if (looked != null) {
+            note(chronicle.seen(looked.plan(), looked.observed(), looked.paths(), this::isDead));
+        }
+    }
+
+    private boolean isDead(Subject peer) {
         return probed.get(peer) instanceof LinkStates.Probed(var health, _)
-                ? health
-                : Health.UNKNOWN;
+                && health == Health.DEAD;
     }
 
     private void note(List<Report> reports) {

@@ -35,6 +35,18 @@ public sealed interface NodeInput {
         }
     }
 
+    /**
+     * The peers that have answered a probe since their packets take a relay, whenever these are
+     * others.
+     *
+     * @param paths the {@link PeerPath#sinceMillis} of each
+     */
+    record RelaysProven(Map<Subject, Long> paths) implements NodeInput {
+        public RelaysProven {
+            paths = Map.copyOf(paths);
+        }
+    }
+
     /** The node has something else to say of itself. */
     record Said(Payload payload) implements NodeInput {}
 

@@ -16,7 +16,6 @@ import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
 import io.selvedge.node.core.NodeEffect.Pass;
 import io.selvedge.paths.Association;
-import io.selvedge.paths.Health;
 import io.selvedge.paths.Observed;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.plan.Fabrics;
@@ -24,7 +23,6 @@ import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.StandingPlan;
-import io.selvedge.plan.service.LinkStates;
 import io.selvedge.testing.TestKeys;
 import java.time.Duration;
 import java.util.List;
@@ -233,9 +231,7 @@ class NodeCoreTest {
         assertThat(notes(core.on(new NodeInput.Believed(pair))))
                 .hasAtLeastOneElementOfType(Report.PlanChanged.class);
         assertThat(notes(core.on(new NodeInput.Believed(pair)))).isEmpty();
-        core.on(
-                new NodeInput.Probed(
-                        Map.of(Fabrics.subject(2), new LinkStates.Probed(Health.CARRIES, 0))));
+        core.on(new NodeInput.RelaysProven(Map.of(Fabrics.subject(2), 0L)));
         assertThat(notes(core.on(seen(plan(pair), PeerPath.State.UP))))
                 .hasOnlyElementsOfType(Report.Tunnel.class)
                 .hasSize(1);

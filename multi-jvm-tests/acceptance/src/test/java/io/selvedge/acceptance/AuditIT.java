@@ -83,8 +83,10 @@ class AuditIT {
     void whatHappenedWithoutTheAuthorityIsToldWhenItIsBack() {
         fabric.lab().process("cloud1").kill();
         var gone = Instant.now();
+        long waited = outbox("edge1", "depth");
         fabric.lab().cut(Cut.of("edge1", "edge4"));
         assertThat(Await.until(SOON, () -> fabric.path("edge1", "edge4").equals("relay"))).isTrue();
+        assertThat(Await.until(SOON, () -> outbox("edge1", "depth") > waited)).isTrue();
         fabric.lab().healAll();
         assertThat(Await.until(LATER, () -> fabric.path("edge1", "edge4").equals("direct")))
                 .isTrue();
@@ -161,7 +163,9 @@ class AuditIT {
                                 LATER,
                                 () -> EDGES.stream().allMatch(edge -> outbox(edge, "depth") == 0)))
                 .isTrue();
-        for (var edge : List.of("edge1", "edge4")) {
+        // The other one of the plant has kept its tunnel, for the backbone.
+        var left = fabric.path("edge1", "edge4").equals("none") ? "edge1" : "edge2";
+        for (var edge : List.of(left, "edge4")) {
             fabric.lab().process(edge).kill();
             fabric.lab().process(edge).start();
             assertThat(Await.until(LATER, () -> outbox(edge, "depth") == 0)).isTrue();
@@ -171,12 +175,14 @@ class AuditIT {
         assertThat(
                         Await.until(
                                 LATER,
-                                () -> Collections.frequency(fates("edge1|edge4"), "removed") == 2))
-                .as("%s", history("edge1|edge4"))
+                                () ->
+                                        Collections.frequency(fates(left + "|edge4"), "removed")
+                                                == 2))
+                .as("%s", history(left + "|edge4"))
                 .isTrue();
-        assertThat(statusAt(Instant.now()))
-                .contains("\"low\":\"edge1\",\"high\":\"edge2\"")
-                .doesNotContain("\"low\":\"edge1\",\"high\":\"edge4\"");
+        assertThat(Await.until(LATER, () -> isShown("cloud1", left) && isShown("cloud1", "edge4")))
+                .isTrue();
+        assertThat(isShown(left, "edge4")).isFalse();
     }
 
     @Test
@@ -203,6 +209,7 @@ class AuditIT {
 
         assertThat(Await.until(LATER, () -> happenedSince("edge3|edge4", cut).contains("lost")))
                 .isTrue();
+        assertThat(happenedSince("edge3|edge4", cut)).doesNotContain("relayed");
     }
 
     @Test
@@ -226,6 +233,11 @@ class AuditIT {
 
         assertThat(doctor.process().waitFor(60, TimeUnit.SECONDS)).isTrue();
         assertThat(doctor.said()).contains("! wrong.yaml:1:", "not all that is wanted counts");
+    }
+
+    private static boolean isShown(String low, String high) {
+        return statusAt(Instant.now())
+                .contains("\"low\":\"%s\",\"high\":\"%s\"".formatted(low, high));
     }
 
     private String backup(String verb) throws IOException, InterruptedException {

@@ -199,7 +199,7 @@ public final class AuditApi {
                 ApiJson.problem(
                         ends.equals(name)
                                 ? "%s is called '%s'%s".formatted(what, name, hint)
-                                : "no tunnel was ever planned between %s: 'selvedge why-not %s' may tell why"
+                                : "the history has no tunnel between %s: 'selvedge why-not %s' may tell why"
                                         .formatted(ends, name.replace('|', ' ')));
         near.forEach(problem.putArray("near")::add);
         return new Answer(Answer.NOT_FOUND, problem);

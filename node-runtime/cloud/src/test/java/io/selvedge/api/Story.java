@@ -169,7 +169,7 @@ public final class Story {
 
     private static Happening node(int number, String site) {
         var name = "edge" + number;
-        var fact = new Fact.OfNode(name, List.of("edge"), site, "", "", List.of("line"));
+        var fact = new Fact.OfNode(name, List.of("edge"), site, "", "", List.of("line"), List.of());
         return happening(
                 new EntityId(EntityKind.NODE, "beijing/uid-" + number),
                 1,

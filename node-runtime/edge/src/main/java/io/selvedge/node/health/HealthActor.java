@@ -142,6 +142,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private @Nullable Plan plan;
     private Map<IpAddress, IpAddress> connectors = Map.of();
     private @Nullable NodeInput told;
+    private @Nullable NodeInput relays;
     private Map<Subject, LinkStates.Probed> probed = Map.of();
 
     private HealthActor(
@@ -347,6 +348,11 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         searches.endRound(healths.size());
         parts.board().leave(new StatusBoard.Tunnels(healths));
         tellOfPeers(current, healths);
+        var proven = new NodeInput.RelaysProven(Verdicts.ofRelays(current, paths, healths));
+        if (!proven.equals(relays)) {
+            relays = proven;
+            parts.core().accept(proven);
+        }
         return this;
     }
 

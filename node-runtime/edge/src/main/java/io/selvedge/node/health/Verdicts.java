@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.health;
 
+import io.selvedge.model.Subject;
 import io.selvedge.node.health.Silence.Kind;
 import io.selvedge.node.status.Faults;
 import io.selvedge.paths.Health;
@@ -13,7 +14,9 @@ import io.selvedge.paths.Proofs;
 import io.selvedge.paths.Proofs.Proof;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
@@ -87,6 +90,23 @@ record Verdicts(
                     case UNKNOWN -> proof.equals(Proof.NONE) ? null : NO_PROBES;
                 };
         return health(peer, proof.health(), proof, fault);
+    }
+
+    /** Since when peers are reached by a relay, of those that have answered since. */
+    static Map<Subject, Long> ofRelays(
+            Plan current, Map<String, PeerPath> paths, Map<String, PeerHealth> healths) {
+        var proven = new HashMap<Subject, Long>();
+        for (var peer : current.peers().values()) {
+            var path = paths.get(peer.name());
+            var health = healths.get(peer.name());
+            if (path != null
+                    && health != null
+                    && path.way() == PeerPath.Way.RELAY
+                    && health.provenAt() > path.sinceMillis()) {
+                proven.put(peer.peer(), path.sinceMillis());
+            }
+        }
+        return proven;
     }
 
     static PeerHealth ofFlooder(PeerPlan peer) {
