@@ -66,7 +66,8 @@ final class Removal {
         for (var file : named.files().keySet()) {
             var text = ManifestText.of(named, file);
             for (var wrong : text.read().rejections()) {
-                if (wrong.key().isEmpty()) {
+                // Others have kinds of our names: a Service of Knative is none of these.
+                if (wrong.key().isEmpty() || wrong.error().field().endsWith("apiVersion")) {
                     throw new CommandException(
                             ExitCode.REFUSED, "nothing was deleted: " + wrong.error());
                 }
@@ -77,7 +78,19 @@ final class Removal {
             throw new CommandException(
                     ExitCode.NOT_FOUND, "these manifests name no object; see: selvedge get");
         }
-        return ofObjects(keys, whole(folder));
+        var change = ofObjects(keys, whole(folder));
+        var after = whole(change.over(folder));
+        for (var file : after.files().keySet()) {
+            for (var key : ManifestText.of(after, file).keys()) {
+                if (keys.contains(key)) {
+                    throw new CommandException(
+                            ExitCode.REFUSED,
+                            "nothing was deleted: the %s is declared once more, in %s; take that out first"
+                                    .formatted(key, file));
+                }
+            }
+        }
+        return change;
     }
 
     private static FolderSnapshot.Whole whole(FolderSnapshot folder) {
@@ -88,7 +101,7 @@ final class Removal {
         };
     }
 
-    /** From each file that has them; of two of one name in one file, the first goes. */
+    /** Of two of one name, the first goes. */
     private static FolderChange ofObjects(Set<String> keys, FolderSnapshot.Whole folder) {
         var left = new TreeSet<>(keys);
         var put = new TreeMap<String, byte[]>();
@@ -96,7 +109,7 @@ final class Removal {
         for (var file : folder.files().keySet()) {
             var text = ManifestText.of(folder, file);
             var here = text.keys();
-            here.retainAll(keys);
+            here.retainAll(left);
             if (here.isEmpty()) {
                 continue;
             }

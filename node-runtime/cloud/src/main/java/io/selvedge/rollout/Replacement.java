@@ -57,8 +57,10 @@ final class Replacement {
         for (var object : read.declarations().reversed()) {
             var place = standing.get(object.key());
             if (place != null) {
+                // Of the thousand that kubectl lists, few say anything new.
                 if (!moved.add(object.key())
                         || !read.rejections().isEmpty()
+                        || !ObjectSpan.of(text.text(), object.place().line()).isItem()
                         || !object.content().equals(contents.get(object.key()))) {
                     replace(object, text, text(place));
                 }

@@ -96,6 +96,16 @@ class RemovalTest {
     }
 
     @Test
+    void nothingGoesByANameThatMayMeanAnother() {
+        assertThatThrownBy(() ->
+                        Removal.ofAll(
+                                folder(LINES.replace("fabedge.io", "example.org")), folder(LINES)))
+                .hasMessageContainingAll("nothing was deleted", "apiVersion");
+        assertThatThrownBy(() -> Removal.ofAll(folder(LINES), folder(LINES + "---\n" + LINES)))
+                .hasMessageContaining("Community a is declared once more");
+    }
+
+    @Test
     void anObjectThatIsRefusedGoesAsWell() {
         var wrong = LINES.replace("{members: [beijing.x]}", "{members: 7}");
 
