@@ -23,6 +23,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Collections;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -127,6 +128,13 @@ final class InviteCommand implements Callable<Integer> {
                 }
                 if (listener == null && !names.isEmpty()) {
                     still.retainAll(names); // Who answers stays for the others.
+                } else if (!Collections.disjoint(expected, names)
+                        && Collections.disjoint(still, names)
+                        && !still.isEmpty()) {
+                    out().printf(
+                                    "still answering for %s; if you end this, 'selvedge invite' goes on%n",
+                                    String.join(", ", still));
+                    out().flush();
                 }
                 expected = still;
             }
