@@ -163,8 +163,7 @@ class AuditIT {
                                 LATER,
                                 () -> EDGES.stream().allMatch(edge -> outbox(edge, "depth") == 0)))
                 .isTrue();
-        // The other one of the plant has kept its tunnel, for the backbone.
-        var left = fabric.path("edge1", "edge4").equals("none") ? "edge1" : "edge2";
+        var left = "edge1"; // edge2 has kept its tunnel to edge4, for the backbone
         for (var edge : List.of(left, "edge4")) {
             fabric.lab().process(edge).kill();
             fabric.lab().process(edge).start();
