@@ -37,6 +37,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
@@ -122,7 +123,13 @@ class BackupProperties {
         assertNothingRegresses(held, more);
         var all = new ArrayList<>(held);
         all.addAll(more);
-        assertNoTwoShare(alive(all));
+        var believed = view(all);
+        var standing =
+                alive(all).stream()
+                        .filter(grant -> !believed.isRevoked(grant.recordKey()))
+                        .toList();
+        assertNoTwoShare(standing);
+        assertThat(grants(believed).values()).containsExactlyInAnyOrderElementsOf(standing);
         var addresses = new TreeMap<Object, Subject>();
         for (var said : Rehearsal.statements(all)) {
             if (said.payload() instanceof NodeGrant grant) {
@@ -132,6 +139,11 @@ class BackupProperties {
                         .isEqualTo(subject);
             }
         }
+    }
+
+    @Example
+    void anAuthorityLostBetweenARevocationAndItsRosterGivesNothingTwice() {
+        anAuthorityLostAtAnyMomentGivesNothingTwice(-8432);
     }
 
     /** The key is lost with the journal: the root names another, and later revokes the first. */
