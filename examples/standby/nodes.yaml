@@ -2,7 +2,10 @@ apiVersion: v1
 kind: Node
 metadata:
   name: cloud1
-  labels: { node-role.kubernetes.io/connector: "", selvedge.io/site: cloud }
+  labels:
+    node-role.kubernetes.io/connector: ""
+    selvedge.io/site: cloud
+    topology.kubernetes.io/zone: a
 spec: { podCIDRs: [10.244.101.0/24] }
 ---
 apiVersion: v1

@@ -25,11 +25,18 @@ final class FloodCommand extends BenchmarkCommand {
                     "What the flood begins with: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE}).")
     private Flooder.Kind first = Flooder.Kind.PUSH;
 
+    @Option(names = "--hub", description = "A second connector floods, and no edge.")
+    private boolean hub;
+
     @Override
     Benchmark benchmark(Checkout current, Progress progress) {
         if (rate < 1) {
             throw new IllegalArgumentException("--rate must be 1 or more");
         }
-        return new FloodedConnector(current.file("examples/demo"), rate, first, progress);
+        return hub
+                ? new FloodedConnector(
+                        current.file("examples/standby"), "cloud2", rate, first, progress)
+                : new FloodedConnector(
+                        current.file("examples/demo"), "edge3", rate, first, progress);
     }
 }

@@ -26,15 +26,16 @@ import java.util.Objects;
 import java.util.stream.DoubleStream;
 
 /**
- * The demo's connector while a {@link Flooder} runs on one edge: what all its processes spend more,
- * and how much later another edge hears of a change.
+ * A lab's connector while a {@link Flooder} runs on another node: what all its processes spend
+ * more, and how much later an edge hears of a change.
  *
  * @param first the kind that meets a connector which has slowed nothing yet
  */
-record FloodedConnector(Path manifests, int rate, Flooder.Kind first, Progress progress)
+record FloodedConnector(
+        Path manifests, String hostile, int rate, Flooder.Kind first, Progress progress)
         implements Benchmark {
     private static final String NAME = "bench";
-    private static final String HOSTILE = "edge3";
+
     private static final Duration SETTLING = Duration.ofSeconds(20);
     private static final Duration WATCHED = Duration.ofSeconds(10);
     private static final int CHANGES = 10;
@@ -113,11 +114,11 @@ record FloodedConnector(Path manifests, int rate, Flooder.Kind first, Progress p
                 Jvm.of(
                         Flooder.class.getName(),
                         List.of(
-                                lab.files().resolve("nodes", HOSTILE, "node.conf").toString(),
+                                lab.files().resolve("nodes", hostile, "node.conf").toString(),
                                 kind.name(),
                                 Integer.toString(rate)));
         var flooder =
-                new ProcessBuilder(lab.netns(HOSTILE).command(command))
+                new ProcessBuilder(lab.netns(hostile).command(command))
                         .redirectError(ProcessBuilder.Redirect.INHERIT)
                         .start();
         if (flooder.getInputStream().read() < 0) {

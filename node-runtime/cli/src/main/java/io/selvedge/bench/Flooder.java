@@ -147,7 +147,9 @@ final class Flooder {
         return self.records().stream()
                 .flatMap(record -> record.statement().stream())
                 .flatMap(said ->
-                        said.payload() instanceof NodeGrant grant && grant.isConnector()
+                        said.payload() instanceof NodeGrant grant
+                                        && grant.isConnector()
+                                        && !grant.name().equals(self.grant().name())
                                 ? Stream.of(grant)
                                 : Stream.empty())
                 .findFirst()
