@@ -21,7 +21,7 @@ import java.util.List;
  * never as many as a hub takes for a flood. Times are milliseconds of a clock that never jumps.
  */
 final class Delivery {
-    /** Batches a second of a hub, which the kernel's limit alone holds. */
+    /** Batches a second of a hub, below the kernel's limit. */
     static final int HUBS_PEAK = 128;
 
     private final OutboxSettings settings;

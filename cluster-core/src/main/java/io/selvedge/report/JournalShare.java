@@ -6,15 +6,21 @@ import io.selvedge.fabric.gossip.TokenBucket;
 import io.selvedge.wire.ReportMessage;
 import io.selvedge.wire.ReportMessage.FromNode;
 import java.time.Instant;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an edge or a cloud agent may have the journal write; the rest waits on its own disk. Counted
- * in reports, each of which is an event and rows of the audit, for ever. Owned by one thread.
+ * What a node may have the journal write; the rest waits on its own disk. Counted in reports, each
+ * of which is an event and rows of the audit, for ever. Owned by one thread.
  */
 public final class JournalShare {
     static final int PER_SECOND = 12;
     static final int AT_ONCE = 64;
+
+    /** More, for batches come late, and twice. */
+    static final int GRANTED_PER_SECOND = PER_SECOND * 4 / 3;
+
+    static final int GRANTED_AT_ONCE = 2 * AT_ONCE;
 
     /** What a message's commit costs. */
     static final int COMMIT = 4;
@@ -30,20 +36,26 @@ public final class JournalShare {
     public static final int MESSAGES_AT_ONCE = 2 * AT_ONCE / COMMIT;
 
     private final TokenBucket left;
+    private final Consumer<FromNode> journaled;
     private @Nullable Receipt last;
 
-    private JournalShare(int perSecond, int atOnce) {
-        left = new TokenBucket(perSecond, atOnce, Instant.EPOCH);
+    /**
+     * @param journaled told of each message that was news to the journal
+     */
+    JournalShare(TokenBucket left, Consumer<FromNode> journaled) {
+        this.journaled = journaled;
+        this.left = left;
     }
 
     /** What a node keeps to. */
     static JournalShare kept() {
-        return new JournalShare(PER_SECOND, AT_ONCE);
+        return new JournalShare(new TokenBucket(PER_SECOND, AT_ONCE, Instant.EPOCH), _ -> {});
     }
 
-    /** What a gateway holds it to: more, for batches come late, and twice. */
-    public static JournalShare granted() {
-        return new JournalShare(PER_SECOND * 4 / 3, 2 * AT_ONCE);
+    /** What a gateway holds it to. */
+    static JournalShare granted(Consumer<FromNode> journaled) {
+        return new JournalShare(
+                new TokenBucket(GRANTED_PER_SECOND, GRANTED_AT_ONCE, Instant.EPOCH), journaled);
     }
 
     public boolean isSpent(Instant now) {
@@ -65,6 +77,7 @@ public final class JournalShare {
             refund(message);
         } else {
             last = receipt;
+            journaled.accept(message);
         }
     }
 
@@ -72,7 +85,7 @@ public final class JournalShare {
         left.take(-cost(message));
     }
 
-    private static int cost(FromNode message) {
+    static int cost(FromNode message) {
         return COMMIT
                 + switch (message) {
                     case ReportMessage.Batch batch -> batch.reports().size();

@@ -28,6 +28,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class OutboxTest {
     private static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
@@ -126,7 +128,7 @@ class OutboxTest {
         joined();
         IntStream.range(0, 1_000).forEach(number -> outbox.add(decision(number), NOW));
         write();
-        var granted = JournalShare.granted();
+        var granted = JournalShare.granted(_ -> {});
 
         for (long millis = 1; millis <= 120_000; millis += 100) {
             for (var batch : batches(outbox.due(millis))) {
@@ -138,6 +140,30 @@ class OutboxTest {
 
         assertThat(outbox.status().depth()).isZero();
         assertThat(outbox.silences()).isZero();
+    }
+
+    /** A hub does not keep to a share: what is turned away, it sends again. */
+    @ParameterizedTest
+    @CsvSource({"500, 0, 2", "2, 50, 120"})
+    void aHubsBacklogPassesAtOnceWhereItHasSoManyNodesAndElseAtAnEdgesPace(
+            int nodes, long secondsMin, long secondsMax) {
+        outbox = Outbox.of(file, false, NOW, 1, OutboxSettings.DEFAULT);
+        joined();
+        IntStream.range(0, 1_000).forEach(number -> outbox.add(decision(number), NOW));
+        write();
+        var share = new JournalShares().ofHub(new Subject("beijing", "hub"), nodes);
+
+        long millis = 1;
+        for (; outbox.status().depth() > 0 && millis < 600_000; millis += 100) {
+            for (var batch : batches(outbox.due(millis))) {
+                if (!share.isSpent(NOW.plusMillis(millis))) {
+                    share.spend(batch);
+                    ack(1, batch.first() + batch.reports().size() - 1, millis);
+                }
+            }
+        }
+
+        assertThat(millis / 1_000).isBetween(secondsMin, secondsMax);
     }
 
     @Test

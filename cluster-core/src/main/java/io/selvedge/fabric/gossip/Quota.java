@@ -20,14 +20,18 @@ public record Quota(int recordsMax, long bytesMax, int perSecond, int burst) {
      */
     public static final Quota NODE = new Quota(128, 1 << 20, 4, 32);
 
-    /** A connector, which observes every node. */
-    public static final Quota CONNECTOR = new Quota(100_000, 64 << 20, 2_000, 100_000);
-
     public static final Quota AUTHORITY = new Quota(1_000_000, 512 << 20, 10_000, 1_000_000);
 
     public Quota {
         if (recordsMax <= 0 || bytesMax <= 0 || perSecond <= 0 || burst <= 0) {
             throw new IllegalArgumentException("a quota is above zero");
         }
+    }
+
+    /**
+     * A hub, which observes each of so many nodes: several times at once, and then twice a minute.
+     */
+    public static Quota ofHub(int nodes) {
+        return new Quota(100_000, 64 << 20, 16 + nodes / 16, 64 + 8 * nodes);
     }
 }

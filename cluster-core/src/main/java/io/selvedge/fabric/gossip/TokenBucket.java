@@ -9,7 +9,7 @@ public final class TokenBucket {
     private static final long MILLIS = 1_000;
 
     private final long perSecond;
-    private final long burst;
+    private long burst;
     private long milliTokens;
     private long filled;
 
@@ -36,6 +36,12 @@ public final class TokenBucket {
     /** How many times one may be taken before it is empty. */
     public long left(Instant now) {
         return isEmpty(now) ? 0 : Math.ceilDiv(milliTokens, MILLIS);
+    }
+
+    /** Has another burst from now on; by as much as that is larger, more may be taken at once. */
+    void resize(long next) {
+        milliTokens += Math.max(0, next - burst) * MILLIS;
+        burst = next;
     }
 
     public void take(long tokens) {

@@ -432,7 +432,7 @@ public final class FabricNode {
         if (grant == null) {
             return null;
         }
-        return grant.payload().isHub() ? Quota.CONNECTOR : Quota.NODE;
+        return grant.payload().isHub() ? Quota.ofHub(view.grants().size()) : Quota.NODE;
     }
 
     /** Dead, or to be taken later. */

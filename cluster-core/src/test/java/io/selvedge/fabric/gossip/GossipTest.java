@@ -279,7 +279,7 @@ class GossipTest {
     @Test
     void aFullStoreTakesNewVersionsAndNoNewSlots() {
         var gossip = small(settings(8, 200));
-        on(gossip, new Gossip.Quoted(_ -> Quota.CONNECTOR), 0);
+        on(gossip, new Gossip.Quoted(_ -> Quota.ofHub(10_000)), 0);
         var signer = TestKeys.signer(1);
 
         push(gossip, endpoint(signer, FABRIC, "n1", 1, 500));

@@ -112,7 +112,7 @@ final class Archive {
     Quota quota(RecordKey writer) {
         return writer.equals(authority) || writer.equals(root)
                 ? Quota.AUTHORITY
-                : writer.equals(keys.getFirst()) ? Quota.CONNECTOR : Quota.NODE;
+                : writer.equals(keys.getFirst()) ? Quota.ofHub(keys.size()) : Quota.NODE;
     }
 
     /** An edge's grant and a newly written endpoint of it: what it tells its LAN. */

@@ -7,7 +7,6 @@ import akka.actor.typed.javadsl.AbstractBehavior;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
-import io.selvedge.fabric.gossip.Recent;
 import io.selvedge.fabric.record.Envelope;
 import io.selvedge.fabric.record.Signer;
 import io.selvedge.fabric.trust.View;
@@ -16,6 +15,7 @@ import io.selvedge.model.Subject;
 import io.selvedge.node.status.SteadyClock;
 import io.selvedge.report.HybridClock;
 import io.selvedge.report.JournalShare;
+import io.selvedge.report.JournalShares;
 import io.selvedge.report.Receipt;
 import io.selvedge.wire.ReportMessage;
 import io.selvedge.wire.ReportMessageCodec;
@@ -40,8 +40,6 @@ public final class GatewayActor extends AbstractBehavior<GatewayActor.Command> {
      * Without a failure, until it is said to be over: under load some reports pass, and others not.
      */
     private static final Duration CALM = Duration.ofSeconds(10);
-
-    private static final int NODES_MAX = 16_384;
 
     public sealed interface Command {}
 
@@ -71,7 +69,7 @@ public final class GatewayActor extends AbstractBehavior<GatewayActor.Command> {
     private final ReportSink sink;
     private final InstantSource wall;
     private final ReportRates rates = new ReportRates();
-    private final Recent<Subject, JournalShare> shares = new Recent<>(NODES_MAX);
+    private final JournalShares shares = new JournalShares();
     private HybridClock clock = new HybridClock(Hlc.ZERO);
     private @Nullable View view;
     private @Nullable Instant failed;
@@ -118,6 +116,7 @@ public final class GatewayActor extends AbstractBehavior<GatewayActor.Command> {
         if (share != null) {
             share.spend(arrived.message());
         }
+
         getContext()
                 .pipeToSelf(
                         sink.hand(from, arrived.message()),
@@ -125,12 +124,15 @@ public final class GatewayActor extends AbstractBehavior<GatewayActor.Command> {
         return this;
     }
 
-    /** Null for a hub, which tells of all its edges. */
+    /** Null for this node itself. */
     private @Nullable JournalShare share(View believed, Subject node) {
         var grant = believed.grant(node);
-        return grant != null && grant.payload().isHub()
+        if (grant == null || !grant.payload().isHub()) {
+            return shares.of(node);
+        }
+        return grant.payload().recordKey().equals(signer.key())
                 ? null
-                : shares.get(node, _ -> JournalShare.granted());
+                : shares.ofHub(node, believed.grants().size());
     }
 
     private static int cost(Arrived arrived) {
@@ -145,6 +147,8 @@ public final class GatewayActor extends AbstractBehavior<GatewayActor.Command> {
         var receipt = answered.receipt();
         if (answered.share() != null) {
             answered.share().answered(arrived.message(), receipt);
+        } else if (receipt != null) {
+            shares.journaled(arrived.message());
         }
         if (receipt == null) {
             if (failed == null) {

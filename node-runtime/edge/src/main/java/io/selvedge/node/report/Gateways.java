@@ -51,7 +51,7 @@ final class Gateways {
         return addresses.isEmpty() ? null : addresses.get(Math.floorMod(turn, addresses.size()));
     }
 
-    private static boolean takesReports(Payload.NodeGrant node) {
+    static boolean takesReports(Payload.NodeGrant node) {
         return node.isConnector() && node.hasAuthority();
     }
 

@@ -2,12 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.report;
 
+import io.selvedge.fabric.gossip.HubAllowances;
 import io.selvedge.fabric.node.SenderRates;
 import io.selvedge.fabric.record.Envelope;
 import io.selvedge.fabric.record.RecordVerifier;
 import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.Subject;
 import io.selvedge.node.status.Backlog;
@@ -39,6 +41,9 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
     private final ReportRates rates = new ReportRates();
     private final SenderRates<Subject> shares =
             SenderRates.counting(JournalShare.MESSAGES_PER_SECOND, JournalShare.MESSAGES_AT_ONCE);
+    private final HubAllowances hubs =
+            new HubAllowances(JournalShare.MESSAGES_PER_SECOND, JournalShare.MESSAGES_AT_ONCE);
+    private final Subject self;
     private final Supplier<@Nullable View> view;
     private final Receiver receiver;
 
@@ -59,7 +64,8 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
     /**
      * @param view what is believed now; null before anything is
      */
-    ReportRouter(Supplier<@Nullable View> view, Receiver receiver) {
+    ReportRouter(Subject self, Supplier<@Nullable View> view, Receiver receiver) {
+        this.self = self;
         this.view = view;
         this.receiver = receiver;
     }
@@ -109,8 +115,29 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
                 && node != null
                 && grant != null
                 && grant.payload().recordKey().equals(sender.key())
-                && (grant.payload().isHub() || shares.take(node, 0, SteadyClock.CLOCK.instant()))
+                && keepsPace(believed, node, grant.payload())
                 && rates.take(believed, node, sender.bytes());
+    }
+
+    private boolean keepsPace(View believed, Subject node, NodeGrant grant) {
+        var now = SteadyClock.CLOCK.instant();
+        if (grant.isHub()) {
+            return mayAnswer(believed, node, grant)
+                    || hubs.take(node, believed.grants().size(), now);
+        }
+        boolean keeps = shares.take(node, 0, now);
+        if (keeps) {
+            hubs.news(1);
+        }
+        return keeps;
+    }
+
+    /** Whether this node may report there, and so needs to hear as much as it has said. */
+    private boolean mayAnswer(View believed, Subject node, NodeGrant grant) {
+        var own = believed.grant(self);
+        return (own != null && Gateways.takesReports(own.payload()))
+                ? node.equals(self)
+                : Gateways.takesReports(grant);
     }
 
     /** For a bounded number of messages. Thread-safe. */

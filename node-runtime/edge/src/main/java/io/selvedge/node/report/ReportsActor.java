@@ -227,7 +227,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
     private Behavior<Command> onBindable(Bindable bindable) throws IOException {
         if (transport == null) {
             var receiver = new Receiver(getContext().getSelf());
-            var sorting = new ReportRouter(() -> view, receiver);
+            var sorting = new ReportRouter(parts.self(), () -> view, receiver);
             parts.board().watch("answers", sorting::answers);
             if (gateway != null) {
                 parts.board().watch("reports", sorting::reports);

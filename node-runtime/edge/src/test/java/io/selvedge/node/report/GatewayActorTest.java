@@ -41,7 +41,7 @@ class GatewayActorTest {
     private static final int HELLOS = 1_000;
 
     private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load("fabric"));
-    private final SmallFabric fabric = new SmallFabric("127.0.88.0/24", 2);
+    private final SmallFabric fabric = new SmallFabric("127.0.88.0/24", 3, 3);
     private final AtomicInteger handed = new AtomicInteger();
     private final AtomicInteger done = new AtomicInteger();
     private final Told told = new Told();
@@ -74,8 +74,9 @@ class GatewayActorTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"true, 1", "false, 5"})
-    void reportsCountOneByOneUnlessTheJournalTookNone(boolean journals, int heard) {
+    @CsvSource({"1, true, 1", "1, false, 5", "3, true, 1", "3, false, 5", "0, true, 5"})
+    void reportsCountOneByOneUnlessTheJournalTookNoneOrTheyAreItsOwn(
+            int node, boolean journals, int heard) {
         ReportSink sink =
                 (_, _) -> {
                     handed.incrementAndGet();
@@ -90,7 +91,7 @@ class GatewayActorTest {
         var batch = new ReportMessage.Batch(1, 1, 1, Collections.nCopies(2_000, report));
 
         for (int sent = 1; sent <= 5; sent++) {
-            gateway.tell(new Arrived(hello(1, 0).from(), batch, SILENCE, done::incrementAndGet));
+            gateway.tell(new Arrived(hello(node, 0).from(), batch, SILENCE, done::incrementAndGet));
             int all = sent;
             await().until(() -> done.get() == all);
         }

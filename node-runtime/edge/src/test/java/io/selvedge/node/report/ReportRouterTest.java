@@ -10,6 +10,7 @@ import io.selvedge.fabric.node.SenderRates;
 import io.selvedge.fabric.record.Envelope;
 import io.selvedge.fabric.record.Signer;
 import io.selvedge.model.Bytes;
+import io.selvedge.model.Hlc;
 import io.selvedge.node.status.Backlog;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.report.JournalShare;
@@ -22,28 +23,26 @@ import org.junit.jupiter.api.Test;
 
 /** Nothing of a report is read before its sender is proven. */
 class ReportRouterTest {
-    private final SmallFabric fabric = new SmallFabric("127.0.86.0/24", 2);
+    private final SmallFabric fabric = new SmallFabric("127.0.86.0/24", 3, 3);
     private final List<ReportMessage> heard = new ArrayList<>();
-    private final ReportRouter router =
-            new ReportRouter(
-                    fabric::view,
-                    new ReportRouter.Receiver() {
-                        @Override
-                        public void answer(
-                                ReportRouter.Sender from,
-                                ReportMessage.FromGateway message,
-                                Runnable done) {
-                            heard.add(message);
-                        }
+    private final ReportRouter.Receiver receiver =
+            new ReportRouter.Receiver() {
+                @Override
+                public void answer(
+                        ReportRouter.Sender from,
+                        ReportMessage.FromGateway message,
+                        Runnable done) {
+                    heard.add(message);
+                }
 
-                        @Override
-                        public void report(
-                                ReportRouter.Sender from,
-                                ReportMessage.FromNode message,
-                                Runnable done) {
-                            heard.add(message);
-                        }
-                    });
+                @Override
+                public void report(
+                        ReportRouter.Sender from, ReportMessage.FromNode message, Runnable done) {
+                    heard.add(message);
+                }
+            };
+    private final ReportRouter router =
+            new ReportRouter(SmallFabric.subject(0), fabric::view, receiver);
 
     @Test
     void hearsWhomItBelievesFromItsOwnAddressAlone() {
@@ -69,6 +68,36 @@ class ReportRouterTest {
 
         router.accept(fabric.address(2), hello(fabric.signer(2)));
         assertThat(heard).hasSize(flooded + 1);
+    }
+
+    @Test
+    void norOfAnotherHubUntilEdgesHaveNews() {
+        var hello = hello(fabric.signer(3));
+        for (int i = 0; i < 250; i++) {
+            router.accept(fabric.address(3), hello);
+        }
+        int flooded = heard.size();
+        assertThat(flooded).isBetween(JournalShare.MESSAGES_AT_ONCE, 200);
+
+        for (int i = 0; i < 20; i++) {
+            router.accept(fabric.address(1), hello(fabric.signer(1)));
+            router.accept(fabric.address(3), hello);
+        }
+        assertThat(heard).hasSize(flooded + 40);
+    }
+
+    @Test
+    void whoReportsToAnotherHearsAllItsAnswers() {
+        var ofEdge = new ReportRouter(SmallFabric.subject(1), fabric::view, receiver);
+        var body =
+                ReportMessageCodec.encode(
+                        new ReportMessage.Ack(fabric.signer(1).key(), 1, 1, Hlc.ZERO));
+        var ack = Envelope.seal(Envelope.Kind.REPORTS, fabric.signer(0), body);
+        for (int i = 0; i < 250; i++) {
+            ofEdge.accept(fabric.address(0), ack);
+        }
+
+        assertThat(heard).hasSize(250);
     }
 
     /** Nothing here is ever done with. */

@@ -51,6 +51,7 @@ public final class SmallFabric {
     private static final SecureRandom RANDOM = new SecureRandom();
 
     private final Cidr prefix;
+    private final int connector;
     private final RecordSigner authority = signer(RecordKeys.generate(RANDOM));
     private final List<RecordKeys> keys = new ArrayList<>();
     private final List<IkeKeys> ikeKeys = new ArrayList<>();
@@ -63,6 +64,12 @@ public final class SmallFabric {
      * @param prefix of the fabric addresses, below 127.0.0.0/8, different in each test
      */
     public SmallFabric(String prefix, int edges) {
+        this(prefix, edges, 0);
+    }
+
+    /** The same, with another connector in place of one of the edges. */
+    public SmallFabric(String prefix, int edges, int connector) {
+        this.connector = connector;
         this.prefix = Cidr.parse(prefix);
         for (int node = 0; node <= edges; node++) {
             keys.add(RecordKeys.generate(RANDOM));
@@ -154,7 +161,10 @@ public final class SmallFabric {
     }
 
     private NodeGrant grant(int node) {
-        var roles = node == 0 ? List.of(Role.CLOUD, Role.CONNECTOR) : List.of(Role.EDGE);
+        var roles =
+                node == 0 || node == connector
+                        ? List.of(Role.CLOUD, Role.CONNECTOR)
+                        : List.of(Role.EDGE);
         var communities = node == 0 ? List.<String>of() : List.of("line");
         return new NodeGrant(
                 "node" + node,

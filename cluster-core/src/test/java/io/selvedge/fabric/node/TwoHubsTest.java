@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.fabric.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.fabric.gossip.GossipSettings;
+import io.selvedge.fabric.gossip.Refusal;
+import io.selvedge.fabric.gossip.SignedDatagram;
+import io.selvedge.fabric.gossip.Statements;
+import io.selvedge.fabric.index.RecordSet;
+import io.selvedge.fabric.record.SignedRecord;
+import io.selvedge.fabric.record.Signer;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload;
+import io.selvedge.model.Subject;
+import io.selvedge.model.Version;
+import io.selvedge.testing.TestKeys;
+import io.selvedge.wire.GossipMessage;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** I4: hubs 0 and 1 tell each other all that there is to tell, and take no flood of records. */
+class TwoHubsTest {
+    private static final Signer AUTHORITY = TestKeys.signer(100);
+    private static final int NODES = Integer.getInteger("selvedge.nodes", 600);
+    private static final int SECONDS = 10;
+
+    private final SplittableRandom random = new SplittableRandom(1);
+    private final ArrayDeque<Runnable> underWay = new ArrayDeque<>();
+    private Instant now = Instant.parse("2026-01-01T00:00:00Z");
+    private final List<FabricNode> hubs = List.of(hub(0), hub(1));
+    private double loss;
+    private int turnedAway;
+
+    @ParameterizedTest
+    @ValueSource(doubles = {0, 0.1})
+    void anEmptyOneCatchesUpAndObservesAllWithNothingTurnedAway(double lost) {
+        loss = lost;
+        publish(0, 2, NODES, node -> grant(node, 1));
+        publish(0, 2, NODES, node -> observation(0, node, 1));
+        meet();
+        runUntilBothHoldAll();
+        publish(1, 2, NODES, node -> observation(1, node, 1));
+        runUntilBothHoldAll();
+
+        assertThat(hubs.get(1).view().grants()).hasSize(NODES);
+        assertThat(turnedAway).isZero();
+    }
+
+    @Test
+    void ofOneThatWritesWithoutEndSomeEightRecordsASecondAreTaken() {
+        assertThat(taken(number -> observation(1, number % 2, number)))
+                .isBetween(8L * SECONDS, 8L * SECONDS + 48);
+    }
+
+    @Test
+    void andAllThatItPassesOnAfterwards() {
+        taken(number -> observation(1, 0, number));
+
+        assertThat(taken(number -> grant(2, number))).isEqualTo(100 * SECONDS);
+    }
+
+    /** Of a hundred records a second that hub 1 pushes. */
+    private long taken(IntFunction<SignedRecord> records) {
+        long taken = 0;
+        for (int number = 1; number <= 100 * SECONDS; number++) {
+            now = now.plusMillis(10);
+            var bytes = SignedDatagram.seal(TestKeys.signer(1), push(records.apply(number)));
+            var effects =
+                    hubs.getFirst()
+                            .on(
+                                    new FabricInput.Datagram(Statements.address(1), bytes),
+                                    now,
+                                    random);
+            taken += effects.stream().filter(FabricEffect.Store.class::isInstance).count();
+        }
+        return taken;
+    }
+
+    private void meet() {
+        for (int hub = 0; hub < 2; hub++) {
+            on(hub, new FabricInput.Reached(new TreeSet<>(Set.of(Statements.node(1 - hub)))));
+        }
+    }
+
+    private void runUntilBothHoldAll() {
+        for (int step = 0; hubs.get(0).records().size() != hubs.get(1).records().size(); step++) {
+            assertThat(step).as("steps of 10 ms").isLessThan(10 * NODES);
+            now = now.plusMillis(10);
+            for (int due = underWay.size(); due > 0; due--) {
+                underWay.remove().run();
+            }
+            if (step % 25 == 0) {
+                on(step / 25 % 2, new FabricInput.Tick());
+            }
+        }
+    }
+
+    private void publish(int hub, int from, int to, IntFunction<SignedRecord> records) {
+        on(hub, new FabricInput.Published(IntStream.range(from, to).mapToObj(records).toList()));
+    }
+
+    private void on(int hub, FabricInput input) {
+        for (var effect : hubs.get(hub).on(input, now, random)) {
+            if (effect instanceof FabricEffect.Send(_, var bytes) && random.nextDouble() >= loss) {
+                underWay.add(() ->
+                        on(1 - hub, new FabricInput.Datagram(Statements.address(hub), bytes)));
+            } else if (effect instanceof FabricEffect.Refused(_, var cause, _)
+                    && cause == Refusal.RATE) {
+                turnedAway++;
+            }
+        }
+    }
+
+    private FabricNode hub(int number) {
+        var self =
+                new FabricNode.Self(
+                        Statements.node(number), TestKeys.signer(number), AUTHORITY.key());
+        var hub =
+                new FabricNode(
+                        self,
+                        new RecordSet(),
+                        new Version(1, 0),
+                        (_, _, _) -> true,
+                        GossipSettings.DEFAULT);
+        var settings =
+                AUTHORITY.sign(
+                        new Subject("beijing", "fabric"),
+                        Statements.FABRIC,
+                        new Version(1, 1),
+                        Statements.settings("beijing"));
+        hub.start(List.of(settings, grant(0, 1), grant(1, 1)), now, random);
+        return hub;
+    }
+
+    private static GossipMessage push(SignedRecord record) {
+        return new GossipMessage.Push(List.of(record.bytes()));
+    }
+
+    private static SignedRecord observation(int by, int node, int sequence) {
+        return TestKeys.signer(by)
+                .sign(
+                        Statements.node(node),
+                        Statements.scope(node),
+                        new Version(1, sequence),
+                        new Payload.Observation(IpAddress.parse("10.99.2.2"), 4500, true));
+    }
+
+    private static SignedRecord grant(int node, int sequence) {
+        var like = Statements.grant(node < 2 ? 0 : node, node, 0, node);
+        var says =
+                new Payload.NodeGrant(
+                        "node" + node,
+                        like.roles(),
+                        like.site(),
+                        "",
+                        "",
+                        like.fabricAddress(),
+                        new TreeSet<>(
+                                List.of(
+                                        Cidr.parse(
+                                                "10.244.%d.%d/30"
+                                                        .formatted(node / 64, node % 64 * 4)))),
+                        List.of(),
+                        new TreeSet<>(),
+                        new TreeSet<>(),
+                        node < 2 ? TestKeys.signer(node).key() : like.recordKey(),
+                        like.ikeKey());
+        return AUTHORITY.sign(
+                Statements.node(node), Statements.scope(node), new Version(1, sequence), says);
+    }
+}
