@@ -21,7 +21,7 @@ import java.util.List;
  * never as many as a hub takes for a flood. Times are milliseconds of a clock that never jumps.
  */
 final class Delivery {
-    /** Batches a second of a hub, below the kernel's limit. */
+    /** Batches a second of a hub with the authority, below the kernel's limit. */
     static final int HUBS_PEAK = 128;
 
     private final OutboxSettings settings;
@@ -42,7 +42,7 @@ final class Delivery {
         this.pace =
                 new HubPace(
                         OutboxSettings.BATCHES_PER_SECOND,
-                        settings.shared() ? GossipSettings.TO_HUB_PEAK : HUBS_PEAK);
+                        settings.tier().isPaced() ? GossipSettings.TO_HUB_PEAK : HUBS_PEAK);
         this.wait = settings.resendMin().toMillis();
     }
 
@@ -127,7 +127,7 @@ final class Delivery {
     private boolean maySend(Instant now) {
         return flights.size() < settings.window()
                 && pace.left(now) > 0
-                && !(settings.shared() && share.isSpent(now));
+                && (settings.tier().isHub() || !share.isSpent(now));
     }
 
     private void recall() {

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.report;
 
+import io.selvedge.fabric.gossip.Tier;
 import java.time.Duration;
 
 /**
@@ -12,7 +13,7 @@ import java.time.Duration;
  * @param window batches on their way at once
  * @param resendMin the wait for an acknowledgement, first, and doubling up to
  * @param resendMax when none comes
- * @param shared whether it keeps to a {@link JournalShare}, as all but hubs have to
+ * @param tier of its node: all but hubs keep to a {@link JournalShare}
  */
 public record OutboxSettings(
         long bytesMax,
@@ -20,15 +21,20 @@ public record OutboxSettings(
         int window,
         Duration resendMin,
         Duration resendMax,
-        boolean shared) {
+        Tier tier) {
     /** In the long run: the default window, twice. */
     public static final int BATCHES_PER_SECOND = 32;
 
     public static final OutboxSettings DEFAULT =
             new OutboxSettings(
-                    1 << 20, 1_090, 16, Duration.ofMillis(500), Duration.ofSeconds(15), false);
+                    1 << 20,
+                    1_090,
+                    16,
+                    Duration.ofMillis(500),
+                    Duration.ofSeconds(15),
+                    Tier.AUTHORITY);
 
-    public OutboxSettings with(long bytesMax, boolean shared) {
-        return new OutboxSettings(bytesMax, datagram, window, resendMin, resendMax, shared);
+    public OutboxSettings with(long bytesMax, Tier tier) {
+        return new OutboxSettings(bytesMax, datagram, window, resendMin, resendMax, tier);
     }
 }

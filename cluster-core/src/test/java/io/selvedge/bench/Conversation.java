@@ -6,6 +6,7 @@ import io.selvedge.fabric.gossip.Gossip;
 import io.selvedge.fabric.gossip.Gossip.Nearness;
 import io.selvedge.fabric.gossip.GossipSettings;
 import io.selvedge.fabric.gossip.Quota;
+import io.selvedge.fabric.gossip.Tier;
 import io.selvedge.fabric.index.RecordSet;
 import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.fabric.trust.Subscriptions;
@@ -43,8 +44,8 @@ final class Conversation {
         var records = HeldRecords.signed(fabric.statementsOfEdge());
         connector = node(records, Subscriptions.ALL);
         edge = node(records, fabric.ofEdge().subscriptions(EDGE));
-        meet(connector, "cloud", EDGE, new Nearness("site-0", false));
-        meet(edge, "site-0", CONNECTOR, new Nearness("cloud", true));
+        meet(connector, "cloud", EDGE, new Nearness("site-0", Tier.EDGE));
+        meet(edge, "site-0", CONNECTOR, new Nearness("cloud", Tier.AUTHORITY));
         for (int i = 0; i < 10; i++) {
             ask();
         }
@@ -60,7 +61,10 @@ final class Conversation {
 
     private void meet(Gossip gossip, String site, Subject other, Nearness nearness) {
         var live = new TreeMap<>(Map.of(other, nearness));
-        gossip.on(new Gossip.Neighbours(site, live), now, random);
+        gossip.on(
+                new Gossip.Neighbours(site, nearness.hub() ? Tier.EDGE : Tier.AUTHORITY, live),
+                now,
+                random);
     }
 
     /** Whether the two hold the same, the last change too, and know it. */

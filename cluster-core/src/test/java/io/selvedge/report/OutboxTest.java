@@ -6,6 +6,8 @@ import static io.selvedge.fabric.gossip.GossipSettings.TO_HUB_AT_ONCE;
 import static io.selvedge.fabric.gossip.GossipSettings.TO_HUB_BURST;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.fabric.gossip.GossipSettings;
+import io.selvedge.fabric.gossip.Tier;
 import io.selvedge.model.Cause;
 import io.selvedge.model.Hlc;
 import io.selvedge.model.Report;
@@ -35,7 +37,7 @@ class OutboxTest {
     private static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
     private static final OutboxSettings SMALL =
             new OutboxSettings(
-                    12_000, 400, 3, Duration.ofMillis(500), Duration.ofSeconds(4), false);
+                    12_000, 400, 3, Duration.ofMillis(500), Duration.ofSeconds(4), Tier.AUTHORITY);
 
     private final List<OutboxLine> file = new ArrayList<>();
     private Outbox outbox = open(false, 1);
@@ -123,8 +125,27 @@ class OutboxTest {
     }
 
     @Test
+    void aConnectorWithoutTheAuthorityKeepsAnEdgesPeak() {
+        outbox =
+                Outbox.of(
+                        file, false, NOW, 1, OutboxSettings.DEFAULT.with(1 << 20, Tier.CONNECTOR));
+        joined();
+        int sent = 0;
+        for (int millis = 1; millis <= 2_001; millis += 4) {
+            outbox.add(decision(millis), NOW);
+            outbox.written();
+            for (var batch : batches(outbox.due(millis))) {
+                ack(1, batch.first() + batch.reports().size() - 1, millis);
+                sent++;
+            }
+        }
+        int allowed = TO_HUB_BURST + 2 * GossipSettings.TO_HUB_PEAK;
+        assertThat(sent).isBetween(allowed - 2, allowed + 1);
+    }
+
+    @Test
     void anEdgeSendsNothingThatAGatewayWouldNotJournal() {
-        outbox = Outbox.of(file, false, NOW, 1, OutboxSettings.DEFAULT.with(1 << 20, true));
+        outbox = Outbox.of(file, false, NOW, 1, OutboxSettings.DEFAULT.with(1 << 20, Tier.EDGE));
         joined();
         IntStream.range(0, 1_000).forEach(number -> outbox.add(decision(number), NOW));
         write();

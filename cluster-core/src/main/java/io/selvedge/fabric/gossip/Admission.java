@@ -49,7 +49,7 @@ final class Admission {
         if (refusal != null) {
             return refusal;
         }
-        if (from != null && from.isForger(now)) {
+        if (from != null && from.wastesSignatures(now)) {
             return Refusal.RATE;
         }
         if (!verifier.test(record)) {
@@ -59,6 +59,9 @@ final class Admission {
             return Refusal.BAD_SIGNATURE;
         }
         if (isDead.test(record)) {
+            if (from != null) {
+                from.sentDead();
+            }
             return Refusal.DEAD;
         }
         quotas.spend(record.header().writer(), held != null, now);

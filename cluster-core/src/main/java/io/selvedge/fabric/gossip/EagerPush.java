@@ -62,7 +62,7 @@ final class EagerPush {
         var covering =
                 neighbourhood.all().stream()
                         .filter(each -> each != from && neighbourhood.hears(each, index))
-                        .filter(each -> urgent || !neighbourhood.isEcho(from, each))
+                        .filter(each -> urgent || !neighbourhood.isEcho(from, each, turn.now))
                         .toList();
         var told =
                 FanOut.of(settings, urgent, kept.all(), neighbourhood.site())

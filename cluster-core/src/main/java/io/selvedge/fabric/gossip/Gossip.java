@@ -78,20 +78,17 @@ public final class Gossip {
      * All nodes that can be reached now.
      *
      * @param site the site of this node
-     * @param agent whether this node is a cloud agent, which keeps all scopes and is no hub
+     * @param tier likewise
      */
-    public record Neighbours(String site, boolean agent, SortedMap<Subject, Nearness> live)
-            implements Input {
-        /** Of an edge, or a hub. */
-        public Neighbours(String site, SortedMap<Subject, Nearness> live) {
-            this(site, false, live);
+    public record Neighbours(String site, Tier tier, SortedMap<Subject, Nearness> live)
+            implements Input {}
+
+    /** Where a node is, and what. */
+    public record Nearness(String site, Tier tier) {
+        public boolean hub() {
+            return tier.isHub();
         }
     }
-
-    /**
-     * The site of a node, and whether it is a hub: a connector, or one that holds the authority.
-     */
-    public record Nearness(String site, boolean hub) {}
 
     /** The scopes to keep from now on. */
     public record Subscribed(Subscriptions subscriptions) implements Input {}

@@ -35,7 +35,10 @@ public record GossipSettings(
 
     public static final int TO_HUB_AT_ONCE = 2_048;
 
-    /** A second, while it catches up: so many cost a connector a twentieth of a processor. */
+    /**
+     * A second, while it catches up, and of a {@link Tier#CONNECTOR} always: so many cost a hub a
+     * twentieth of a processor.
+     */
     public static final int TO_HUB_PEAK = 32;
 
     /** What a hub holds them to: their summaries come on top. */

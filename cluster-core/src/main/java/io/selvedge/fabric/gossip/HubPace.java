@@ -23,4 +23,9 @@ public final class HubPace {
         lasting.take(1);
         peak.take(1);
     }
+
+    /** As {@link #sent}, by one that may keep its peak for good. */
+    void sentForMany() {
+        peak.take(1);
+    }
 }

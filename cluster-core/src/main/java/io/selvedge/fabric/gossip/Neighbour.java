@@ -21,6 +21,11 @@ final class Neighbour {
     /** Records with a broken signature; one that verifies what it takes in sends none. */
     private static final int FORGERIES = 16;
 
+    /** Dead records, each verified in vain: who was away has some, until it hears of their end. */
+    static final int DEAD_AT_ONCE = 256;
+
+    static final int DEAD_PER_SECOND = 16;
+
     /**
      * The effort that answering it may take a second, in things looked at: a few percent of a core
      * of a connector, and more than two connectors of ten thousand nodes need to agree.
@@ -35,8 +40,9 @@ final class Neighbour {
     private final PushQueue outbox;
     private final TokenBucket allowance;
     private final TokenBucket forgeries;
+    private final TokenBucket dead;
     private final TokenBucket effort;
-    private final @Nullable HubPace toHub;
+    private @Nullable HubPace toHub;
 
     private Nearness nearness;
     private boolean told;
@@ -62,8 +68,8 @@ final class Neighbour {
     }
 
     /**
-     * @param toHub the datagrams that an edge or a cloud agent may still send it; null where
-     *     nothing counts them
+     * @param toHub the datagrams that a paced node may still send it; null where nothing counts
+     *     them
      */
     Neighbour(
             Subject id,
@@ -78,6 +84,7 @@ final class Neighbour {
         long perSecond = Math.max(1, settings.budgetBytes() * 1_000L / settings.tick().toMillis());
         this.allowance = new TokenBucket(perSecond, settings.budgetBytes(), now);
         this.forgeries = new TokenBucket(1, FORGERIES, now);
+        this.dead = new TokenBucket(DEAD_PER_SECOND, DEAD_AT_ONCE, now);
         this.toHub = toHub;
         this.effort = new TokenBucket(EFFORT, EFFORT, now);
     }
@@ -91,7 +98,8 @@ final class Neighbour {
     }
 
     /** Takes in where it is now; a neighbour that is told of anew is asked at once again. */
-    void meet(Nearness now) {
+    void meet(Nearness now, @Nullable HubPace pace) {
+        toHub = pace;
         nearness = now;
         unanswered = 0;
         askFrom = 0;
@@ -230,10 +238,14 @@ final class Neighbour {
     }
 
     /** Notes a datagram that it is sent. */
-    void spend(int bytes, boolean counted) {
+    void spend(int bytes, Tier sender) {
         allowance.take(bytes);
-        if (counted && toHub != null) {
-            toHub.sent();
+        if (toHub != null) {
+            switch (sender) {
+                case EDGE, AGENT -> toHub.sent();
+                case CONNECTOR -> toHub.sentForMany();
+                case AUTHORITY -> {}
+            }
         }
     }
 
@@ -253,9 +265,19 @@ final class Neighbour {
         effort.take(nearness.hub() || all ? thingsLookedAt : DEARER_FOR_EDGES * thingsLookedAt);
     }
 
-    /** Whether it has sent so many forgeries of late that none of its records is worth a look. */
-    boolean isForger(Instant now) {
-        return forgeries.isEmpty(now);
+    /**
+     * Whether it has sent so many forged or dead records of late that none of its records is worth
+     * a look.
+     */
+    boolean wastesSignatures(Instant now) {
+        return forgeries.isEmpty(now) || dead.isEmpty(now);
+    }
+
+    /** Counts as its answers do: never between edges, where it may be the only way for news. */
+    void sentDead() {
+        if (debt != null) {
+            dead.take(1);
+        }
     }
 
     void forged() {

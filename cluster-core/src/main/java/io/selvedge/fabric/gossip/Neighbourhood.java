@@ -14,6 +14,7 @@ import io.selvedge.model.RecordType;
 import io.selvedge.model.Subject;
 import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.GossipMessage;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -59,7 +60,7 @@ final class Neighbourhood {
     private Function<Subject, Clearance> clearances = _ -> Clearance.ALL;
     private long clearancesTold;
     private String site = "";
-    private boolean agent;
+    private Tier tier = Tier.EDGE;
     private long newsIn;
     private long lastRevision = -1;
 
@@ -84,17 +85,21 @@ final class Neighbourhood {
 
     /**
      * Whether passing on would be an echo: hubs tell each other, and a cloud agent may send them
-     * too little to repeat all that it hears.
+     * too little to repeat all that it hears. A connector does while it has plenty left.
      */
-    boolean isEcho(@Nullable Neighbour from, Neighbour to) {
-        return agent && from != null && from.nearness().hub() && to.nearness().hub();
+    boolean isEcho(@Nullable Neighbour from, Neighbour to, Instant now) {
+        return from != null
+                && from.nearness().hub()
+                && to.nearness().hub()
+                && (tier == Tier.AGENT
+                        || (tier == Tier.CONNECTOR && !to.affords(Depth.SCOPES, now)));
     }
 
     /** Takes in who can be reached now, and gives those who could not be before. */
     List<Neighbour> meet(Gossip.Neighbours near, GossipEffects turn) {
         var live = near.live();
         site = near.site();
-        agent = near.agent();
+        tier = near.tier();
         newsIn = turn.tick;
         byId.keySet().retainAll(live.keySet());
         debts.entrySet()
@@ -104,18 +109,12 @@ final class Neighbourhood {
         live.forEach((id, nearness) -> {
             var known = byId.get(id);
             if (known == null) {
-                known =
-                        new Neighbour(
-                                id,
-                                nearness,
-                                settings,
-                                nearness.hub() ? toHub(id) : null,
-                                turn.now);
+                known = new Neighbour(id, nearness, settings, toHub(id, nearness), turn.now);
                 byId.put(id, known);
                 met.add(known);
                 uncompared.add(known);
             } else if (!known.nearness().equals(nearness)) {
-                known.meet(nearness);
+                known.meet(nearness, toHub(id, nearness));
             }
         });
         all.clear();
@@ -126,9 +125,12 @@ final class Neighbourhood {
     }
 
     /** The same when it is met again: the hub has gone on counting. */
-    private HubPace toHub(Subject hub) {
+    private @Nullable HubPace toHub(Subject node, Gossip.Nearness nearness) {
+        if (!nearness.hub()) {
+            return null;
+        }
         return toHubs.computeIfAbsent(
-                hub,
+                node,
                 _ -> new HubPace(GossipSettings.TO_HUB_PER_SECOND, GossipSettings.TO_HUB_PEAK));
     }
 
@@ -249,9 +251,9 @@ final class Neighbourhood {
         return room;
     }
 
-    /** Where all is kept, has what an edge or a cloud agent asks for counted against its share. */
+    /** Where all is kept, has what a paced node asks for counted against its share. */
     void weigh(Neighbour asking, GossipEffects turn) {
-        if (!kept.all() || asking.nearness().hub()) {
+        if (!kept.all() || !asking.nearness().tier().isPaced()) {
             asking.owes(null);
         } else if (asking.takeWeighing(turn.tick)) {
             long heard =
@@ -341,7 +343,7 @@ final class Neighbourhood {
 
     private void emit(Neighbour to, GossipMessage message, GossipEffects turn) {
         int bytes = GossipCodec.size(message) + SignedDatagram.OVERHEAD;
-        to.spend(Math.max(SignedDatagram.COST_MIN, bytes), agent || !kept.all());
+        to.spend(Math.max(SignedDatagram.COST_MIN, bytes), tier);
         if (total != null) {
             total.take(bytes);
         }

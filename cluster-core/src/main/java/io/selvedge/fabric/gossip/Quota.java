@@ -34,4 +34,17 @@ public record Quota(int recordsMax, long bytesMax, int perSecond, int burst) {
     public static Quota ofHub(int nodes) {
         return new Quota(100_000, 64 << 20, 16 + nodes / 16, 64 + 8 * nodes);
     }
+
+    /**
+     * What a hub takes of a connector, which tells its edges itself: each node four times at once,
+     * and then every few minutes.
+     */
+    public static Quota betweenHubs(int nodes) {
+        var hub = ofHub(nodes);
+        return new Quota(
+                hub.recordsMax,
+                hub.bytesMax,
+                NODE.perSecond + nodes / 256,
+                Math.max(NODE.burst, 8 * nodes));
+    }
 }

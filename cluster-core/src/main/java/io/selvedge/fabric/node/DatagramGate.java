@@ -7,6 +7,7 @@ import io.selvedge.fabric.gossip.HubPace;
 import io.selvedge.fabric.gossip.Recent;
 import io.selvedge.fabric.gossip.Refusal;
 import io.selvedge.fabric.gossip.SignedDatagram;
+import io.selvedge.fabric.gossip.Tier;
 import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.fabric.record.Verifier;
 import io.selvedge.fabric.trust.View;
@@ -16,6 +17,9 @@ import io.selvedge.model.Subject;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.MalformedRecord;
 import java.time.Instant;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lets in datagrams that a believed node sent, from its own fabric address and with its own key. A
@@ -75,7 +79,7 @@ final class DatagramGate {
             if (!grant.payload().recordKey().equals(datagram.sender())) {
                 return new TurnedAway(Refusal.WRONG_KEY, "not signed with the key of its grant");
             }
-            boolean paced = isHub(view) && !grant.payload().isHub();
+            boolean paced = isHub(view) && Tier.of(grant.payload()).isPaced();
             if (!rates.take(from, bytes.size(), now) || (paced && !paces.take(from, 0, now))) {
                 return new TurnedAway(Refusal.RATE, "its sender sends too much");
             }
@@ -93,18 +97,42 @@ final class DatagramGate {
     }
 
     /** What it let in of a node went beyond some rate: a hub hears less of that one. */
-    void fine(View view, Subject node, GossipMessage message) {
-        if (!(message instanceof GossipMessage.Push(var records)
-                && records.stream().allMatch(each -> isPassedOn(view, node, each)))) {
+    void fine(View view, Subject node, GossipMessage message, Predicate<SignedRecord> isLeftOut) {
+        var grant = view.grant(node);
+        List<Bytes> pushed =
+                message instanceof GossipMessage.Push(var records) ? records : List.of();
+        // A connector has much to compare, and passes on also what has no known writer here yet.
+        boolean hub = grant != null && grant.payload().isHub();
+        boolean blamed =
+                hub
+                        ? pushed.stream()
+                                .anyMatch(each ->
+                                        is(
+                                                each,
+                                                isLeftOut.and(record ->
+                                                        node.equals(writer(view, record)))))
+                        : pushed.isEmpty()
+                                || !pushed.stream()
+                                        .allMatch(each ->
+                                                is(each, record -> isPassedOn(view, node, record)));
+        if (blamed) {
             paces.fine(node, FINE);
         }
     }
 
     /** Who passes another node's record on is not to blame for how fast that one writes. */
-    private static boolean isPassedOn(View view, Subject by, Bytes record) {
+    private static boolean isPassedOn(View view, Subject by, SignedRecord record) {
+        var writer = writer(view, record);
+        return writer != null && !writer.equals(by);
+    }
+
+    private static @Nullable Subject writer(View view, SignedRecord record) {
+        return view.writerOf(record.header().writer());
+    }
+
+    private static boolean is(Bytes record, Predicate<SignedRecord> such) {
         try {
-            var writer = view.writerOf(SignedRecord.parse(record).header().writer());
-            return writer != null && !writer.equals(by);
+            return such.test(SignedRecord.parse(record));
         } catch (MalformedRecord garbage) {
             return false;
         }

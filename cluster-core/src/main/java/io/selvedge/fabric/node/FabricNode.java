@@ -8,6 +8,7 @@ import io.selvedge.fabric.gossip.Quota;
 import io.selvedge.fabric.gossip.Recent;
 import io.selvedge.fabric.gossip.Refusal;
 import io.selvedge.fabric.gossip.SignedDatagram;
+import io.selvedge.fabric.gossip.Tier;
 import io.selvedge.fabric.index.RecordSet;
 import io.selvedge.fabric.record.Sha256;
 import io.selvedge.fabric.record.SignedRecord;
@@ -76,7 +77,7 @@ public final class FabricNode {
     /** In this turn: a hub pushes the same to hundreds. */
     private final Map<GossipMessage, Bytes> sealedNow = new HashMap<>();
 
-    private Gossip.Neighbours met = new Gossip.Neighbours("", new TreeMap<>());
+    private Gossip.Neighbours met = new Gossip.Neighbours("", Tier.EDGE, new TreeMap<>());
     private View view;
     private List<IpAddress> underlay = List.of();
     private boolean mayHaveMoved = true;
@@ -242,7 +243,7 @@ public final class FabricNode {
                         .anyMatch(each ->
                                 each instanceof FabricEffect.Refused(_, var cause, _)
                                         && cause == Refusal.RATE)) {
-                    gate.fine(view, node, message);
+                    gate.fine(view, node, message, this::isNews);
                 }
             }
         }
@@ -284,10 +285,9 @@ public final class FabricNode {
     private void meet(Instant now, RandomGenerator random) {
         var near = new TreeMap<Subject, Gossip.Nearness>();
         reached.forEach(peer -> near.put(peer, nearness(peer)));
-        var own = view.grant(self.subject());
-        boolean agent = own != null && !own.payload().isEdge() && !own.payload().isHub();
-        if (!near.equals(met.live()) || agent != met.agent()) {
-            met = new Gossip.Neighbours(nearness(self.subject()).site(), agent, near);
+        var own = nearness(self.subject());
+        if (!near.equals(met.live()) || own.tier() != met.tier()) {
+            met = new Gossip.Neighbours(own.site(), own.tier(), near);
             gossip(met, now, random);
         }
     }
@@ -295,8 +295,8 @@ public final class FabricNode {
     private Gossip.Nearness nearness(Subject node) {
         var grant = view.grant(node);
         return grant == null
-                ? new Gossip.Nearness("", false)
-                : new Gossip.Nearness(grant.payload().site(), grant.payload().isHub());
+                ? new Gossip.Nearness("", Tier.EDGE)
+                : new Gossip.Nearness(grant.payload().site(), Tier.of(grant.payload()));
     }
 
     /** Says what it has to say of itself, when that may be news. */
@@ -432,7 +432,13 @@ public final class FabricNode {
         if (grant == null) {
             return null;
         }
-        return grant.payload().isHub() ? Quota.ofHub(view.grants().size()) : Quota.NODE;
+        int nodes = view.grants().size();
+        return switch (Tier.of(grant.payload())) {
+            case EDGE, AGENT -> Quota.NODE;
+            case CONNECTOR ->
+                    nearness(self.subject()).hub() ? Quota.betweenHubs(nodes) : Quota.ofHub(nodes);
+            case AUTHORITY -> Quota.ofHub(nodes);
+        };
     }
 
     /** Dead, or to be taken later. */

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 /** Neighbours that do not answer are asked ever more rarely. */
 class BackOffTest {
-    private static final Nearness NEAR = new Nearness("s1", false);
+    private static final Nearness NEAR = new Nearness("s1", Tier.EDGE);
     private static final Bytes ANY = Bytes.of(new byte[16]);
 
     private final Lone node =
@@ -71,7 +71,7 @@ class BackOffTest {
         node.meet(2, NEAR);
         askedIn(100, Lone.peer(1));
 
-        node.on(new Gossip.Neighbours("s0", new TreeMap<>(Map.of(Lone.peer(1), NEAR))));
+        node.on(new Gossip.Neighbours("s0", Tier.EDGE, new TreeMap<>(Map.of(Lone.peer(1), NEAR))));
 
         assertThat(Lone.asked(node.meet(2, NEAR))).containsExactly(Lone.peer(2));
     }

@@ -23,32 +23,27 @@ import org.junit.jupiter.params.provider.CsvSource;
  * new beginnings.
  */
 class CatchingUpTest {
-    private static final Nearness HUB = new Nearness("s0", true);
+    private static final Nearness HUB = new Nearness("s0", Tier.AUTHORITY);
     private final Lone hub = new Lone(Subscriptions.ALL, GossipSettings.DEFAULT, 1);
     private int latest = 2;
 
-    /**
-     * Who was away: an edge compares services on a few shelves, the others a scope for each node.
-     */
-    enum Away {
-        EDGE,
-        AGENT,
-        HUB
-    }
-
+    /** An edge compares services on a few shelves, the others a scope for each node. */
     @ParameterizedTest
     @CsvSource({
         "EDGE, 10000, 100, false, 10",
         "EDGE, 10000, 10000, false, 60",
         "AGENT, 1000, 1000, false, 90",
         "AGENT, 11000, 100, false, 20",
-        "HUB, 11000, 100, false, 10",
-        "HUB, 13000, 100, true, 60"
+        "CONNECTOR, 1000, 1000, false, 60",
+        "CONNECTOR, 11000, 100, false, 20",
+        "CONNECTOR, 13000, 100, true, 60",
+        "AUTHORITY, 11000, 100, false, 10",
+        "AUTHORITY, 13000, 100, true, 60"
     })
-    void p5_afterACut(Away who, int held, int changed, boolean restless, int secondsMax) {
+    void p5_afterACut(Tier who, int held, int changed, boolean restless, int secondsMax) {
         var other =
                 new Lone(
-                        who == Away.EDGE
+                        who == Tier.EDGE
                                 ? Subscriptions.of(Scope.OfService.SHELVES)
                                 : Subscriptions.ALL,
                         GossipSettings.DEFAULT,
@@ -56,10 +51,8 @@ class CatchingUpTest {
         other.on(records(who, held, 1));
         hub.on(records(who, held, 1));
         hub.on(records(who, changed, 2));
-        hub.meet(1, new Nearness("s1", who == Away.HUB));
-        other.on(
-                new Gossip.Neighbours(
-                        "s1", who == Away.AGENT, new TreeMap<>(Map.of(Lone.peer(1), HUB))));
+        hub.meet(1, new Nearness("s1", who));
+        other.on(new Gossip.Neighbours("s1", who, new TreeMap<>(Map.of(Lone.peer(1), HUB))));
 
         assertAgree(who, other, restless, secondsMax);
     }
@@ -67,11 +60,11 @@ class CatchingUpTest {
     @Test
     void p5_anEdgeThatHasAskedForTooMuchStillGetsAndGivesAll() {
         var edge = new Lone(Subscriptions.of(Scope.OfService.SHELVES), GossipSettings.DEFAULT, 2);
-        hub.on(records(Away.EDGE, 3_000, 1));
-        hub.on(records(Away.EDGE, 100, 2));
-        edge.on(records(Away.EDGE, 3_000, 1));
-        edge.on(records(Away.EDGE, 20, 3));
-        hub.meet(1, new Nearness("s1", false));
+        hub.on(records(Tier.EDGE, 3_000, 1));
+        hub.on(records(Tier.EDGE, 100, 2));
+        edge.on(records(Tier.EDGE, 3_000, 1));
+        edge.on(records(Tier.EDGE, 20, 3));
+        hub.meet(1, new Nearness("s1", Tier.EDGE));
         hub.receive(Lone.peer(1), Lone.interests(Scope.OfService.SHELVES.toArray(Scope[]::new)));
         int answered = 0;
         for (int tick = 0; tick < 400; tick++) {
@@ -82,10 +75,10 @@ class CatchingUpTest {
         assertThat(answered).as("datagrams in the last tick").isLessThan(10);
         edge.meet(1, HUB);
 
-        assertAgree(Away.EDGE, edge, false, 60);
+        assertAgree(Tier.EDGE, edge, false, 60);
     }
 
-    private void assertAgree(Away who, Lone other, boolean restless, int secondsMax) {
+    private void assertAgree(Tier who, Lone other, boolean restless, int secondsMax) {
         for (int tick = 0; tick < 2 * secondsMax && differing(other) > 0; tick++) {
             if (restless) {
                 bothLearn(who, other);
@@ -106,7 +99,7 @@ class CatchingUpTest {
     }
 
     /** So that no digest which they have made holds any more. */
-    private void bothLearn(Away who, Lone other) {
+    private void bothLearn(Tier who, Lone other) {
         var news = records(who, 1, ++latest);
         hub.on(news);
         other.on(news);
@@ -128,12 +121,12 @@ class CatchingUpTest {
                 .toList();
     }
 
-    private static Gossip.Published records(Away who, int count, int version) {
+    private static Gossip.Published records(Tier who, int count, int version) {
         return new Gossip.Published(
                 IntStream.range(0, count)
                         .mapToObj(number ->
                                 Lone.record(
-                                        who == Away.EDGE
+                                        who == Tier.EDGE
                                                 ? Scope.OfService.of("shop/s" + number)
                                                 : new Scope.OfNode(Lone.peer(number)),
                                         1,

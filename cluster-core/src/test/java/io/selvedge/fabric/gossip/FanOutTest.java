@@ -112,7 +112,9 @@ class FanOutTest {
         var node = new Lone(subscriptions, GossipSettings.DEFAULT, seed);
         for (int i = 0; i < 5 * siteCount + 3; i++) {
             boolean hub = i >= 5 * siteCount;
-            var nearness = new Nearness(hub ? "cloud" : "s" + i % siteCount, hub);
+            var nearness =
+                    new Nearness(
+                            hub ? "cloud" : "s" + i % siteCount, hub ? Tier.AUTHORITY : Tier.EDGE);
             near.put(Lone.peer(i), nearness);
             node.meetKeeper(i, nearness);
         }

@@ -21,12 +21,14 @@ import io.selvedge.wire.GossipMessage.Summary;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -40,7 +42,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * flood} times it.
  */
 class FloodTest {
-    private static final Nearness HUB = new Nearness("s1", true);
+    private static final Nearness HUB = new Nearness("s1", Tier.AUTHORITY);
 
     private static final int NODES = 10_000;
     private static final int TICKS = 10;
@@ -87,7 +89,7 @@ class FloodTest {
             records.add(Lone.record(1, "s" + node, node, RecordType.REVOCATION, 40));
         }
         hub.on(new Gossip.Published(records));
-        hub.meetKeeper(1, new Nearness("s1", true));
+        hub.meetKeeper(1, new Nearness("s1", Tier.AUTHORITY));
     }
 
     @ParameterizedTest
@@ -136,8 +138,8 @@ class FloodTest {
         var question = new Listing(Lone.FABRIC, null, null, List.of());
         IntSupplier byANewTunnel =
                 () -> {
-                    connector.on(new Gossip.Neighbours("s0", new TreeMap<>()));
-                    connector.meetKeeper(1, new Nearness("s1", false));
+                    connector.on(new Gossip.Neighbours("s0", Tier.AUTHORITY, new TreeMap<>()));
+                    connector.meetKeeper(1, new Nearness("s1", Tier.EDGE));
                     return answers(connector, question) + answers(connector, question);
                 };
 
@@ -167,7 +169,7 @@ class FloodTest {
                         IntStream.range(0, records)
                                 .mapToObj(i -> Lone.record(1, "s" + i, 2, RecordType.ENDPOINT, 900))
                                 .toList()));
-        connector.meetKeeper(1, new Nearness("s1", false));
+        connector.meetKeeper(1, new Nearness("s1", Tier.EDGE));
         return connector;
     }
 
@@ -197,7 +199,7 @@ class FloodTest {
     void norDoesACloudAgent() {
         var agent = new Lone(Subscriptions.ALL, GossipSettings.DEFAULT, 1);
         agent.meetKeeper(1, HUB);
-        agent.on(new Gossip.Neighbours("s0", true, new TreeMap<>(Map.of(Lone.peer(1), HUB))));
+        agent.on(new Gossip.Neighbours("s0", Tier.AGENT, new TreeMap<>(Map.of(Lone.peer(1), HUB))));
 
         assertSendsNoFlood(agent);
     }
@@ -208,7 +210,7 @@ class FloodTest {
         agent.meetKeeper(1, HUB);
         agent.meetKeeper(2, HUB);
         var hubs = new TreeMap<>(Map.of(Lone.peer(1), HUB, Lone.peer(2), HUB));
-        agent.on(new Gossip.Neighbours("s0", true, hubs));
+        agent.on(new Gossip.Neighbours("s0", Tier.AGENT, hubs));
         var news = Lone.record(1, 1);
         var revocation = Lone.record(1, "gone", 1, RecordType.REVOCATION, 100);
 
@@ -218,11 +220,52 @@ class FloodTest {
     }
 
     @Test
+    void aConnectorRepeatsSingleNewsAndKeepsRoomForItsOwn() {
+        var connector = new Lone(Subscriptions.ALL, GossipSettings.DEFAULT, 1);
+        connector.meetKeeper(1, HUB);
+        connector.meetKeeper(2, HUB);
+        connector.on(
+                new Gossip.Neighbours(
+                        "s0",
+                        Tier.CONNECTOR,
+                        new TreeMap<>(Map.of(Lone.peer(1), HUB, Lone.peer(2), HUB))));
+
+        assertThat(
+                        IntStream.range(0, 1_000)
+                                .map(i -> pushes(connector.push(Lone.peer(1), Lone.record(1, i))))
+                                .sum())
+                .isBetween(16, GossipSettings.TO_HUB_BURST / 2);
+        var own = Lone.record(0, 1);
+        assertThat(Lone.receiversOf(own, connector.on(new Gossip.Published(List.of(own)))))
+                .contains(Lone.peer(2));
+    }
+
+    @Test
+    void deadRecordsCostFewSignatures() {
+        var connector = holding(1);
+        var dead = Lone.record(2, 1);
+        connector.on(new Gossip.Buried(List.of(), dead::equals));
+        Supplier<List<Refusal>> flood =
+                () ->
+                        Lone.refusals(
+                                connector.push(
+                                        Lone.peer(1),
+                                        Collections.nCopies(1_000, dead)
+                                                .toArray(SignedRecord[]::new)));
+
+        assertThat(flood.get()).filteredOn(Refusal.DEAD::equals).hasSize(Neighbour.DEAD_AT_ONCE);
+        connector.tick();
+        assertThat(flood.get())
+                .filteredOn(Refusal.DEAD::equals)
+                .hasSize(Neighbour.DEAD_PER_SECOND / 2);
+    }
+
+    @Test
     void anEdgeRepeatsAHubsFirstServicesAndNotItsThousands() {
         var shelf = Scope.OfService.SHELVES.getFirst();
         var edge = new Lone(Subscriptions.of(List.of(shelf)), GossipSettings.DEFAULT, 1);
         edge.meetKeeper(1, HUB);
-        edge.meet(2, new Nearness("s0", false));
+        edge.meet(2, new Nearness("s0", Tier.EDGE));
         edge.receive(Lone.peer(2), Lone.interests(shelf));
         IntPredicate isRepeated =
                 number -> {
@@ -241,7 +284,7 @@ class FloodTest {
 
     @Test
     void aFewNewScopesAreSentUnaskedAndManyAreNot() {
-        hub.meetKeeper(2, new Nearness("s2", false));
+        hub.meetKeeper(2, new Nearness("s2", Tier.EDGE));
         IntFunction<List<Gossip.Effect>> keeps =
                 nodes ->
                         hub.receive(

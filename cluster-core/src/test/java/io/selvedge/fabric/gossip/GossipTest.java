@@ -329,8 +329,11 @@ class GossipTest {
         Set<RecordKey> own = Set.of(TestKeys.signer(0).key());
         var gossip = new Gossip(own, new RecordSet(), new RecordVerifier(), settings);
         on(gossip, new Gossip.Subscribed(Subscriptions.ALL), 0);
-        var near = new Gossip.Nearness("plant-b", false);
-        on(gossip, new Gossip.Neighbours("plant-a", new TreeMap<>(Map.of(PEER, near))), 0);
+        var near = new Gossip.Nearness("plant-b", Tier.EDGE);
+        on(
+                gossip,
+                new Gossip.Neighbours("plant-a", Tier.EDGE, new TreeMap<>(Map.of(PEER, near))),
+                0);
         on(gossip, new Gossip.Quoted(_ -> Quota.AUTHORITY), 0);
         return gossip;
     }

@@ -95,11 +95,15 @@ final class GossipWorld {
             var live = new TreeMap<Subject, Gossip.Nearness>();
             for (var node : nodes) {
                 if (reached.contains(node.id)) {
-                    boolean hub = node.subscriptions.all();
-                    live.put(node.id, new Gossip.Nearness(node.site, hub));
+
+                    live.put(node.id, new Gossip.Nearness(node.site, node.tier()));
                 }
             }
-            on(new Gossip.Neighbours(site, live));
+            on(new Gossip.Neighbours(site, tier(), live));
+        }
+
+        private Tier tier() {
+            return subscriptions.all() ? Tier.AUTHORITY : Tier.EDGE;
         }
 
         void on(Gossip.Input input) {

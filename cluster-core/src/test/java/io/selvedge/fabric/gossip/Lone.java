@@ -33,11 +33,13 @@ final class Lone {
     final Gossip gossip;
     private final TreeMap<Subject, Nearness> live = new TreeMap<>();
     private final Random random;
+    private final Tier tier;
     private Instant now = Instant.EPOCH;
 
     Lone(Subscriptions subscriptions, GossipSettings settings, long seed) {
         gossip = new Gossip(Set.of(writer(0)), new RecordSet(), _ -> true, settings);
         random = new Random(seed);
+        tier = subscriptions.equals(Subscriptions.ALL) ? Tier.AUTHORITY : Tier.EDGE;
         on(new Gossip.Subscribed(subscriptions));
         on(new Gossip.Quoted(_ -> Quota.AUTHORITY));
     }
@@ -90,7 +92,7 @@ final class Lone {
 
     List<Gossip.Effect> meet(int number, Nearness nearness) {
         live.put(peer(number), nearness);
-        return on(new Gossip.Neighbours("s0", live));
+        return on(new Gossip.Neighbours("s0", tier, live));
     }
 
     /** A neighbour that keeps the scope of all records here. */

@@ -21,7 +21,7 @@ class RestTest {
 
     @Test
     void p8_anEdgeIsAskedMoreRarelyUntilARecordComes() {
-        node.meetKeeper(1, new Nearness("s1", false));
+        node.meetKeeper(1, new Nearness("s1", Tier.EDGE));
         assertThat(askedIn(TICKS)).hasSizeGreaterThanOrEqualTo(TICKS / 2);
         var _ = askedIn(Neighbourhood.RESTS_AFTER);
 
@@ -33,7 +33,7 @@ class RestTest {
 
     @Test
     void p8_aHubIsAskedAsBefore() {
-        node.meetKeeper(1, new Nearness("s1", true));
+        node.meetKeeper(1, new Nearness("s1", Tier.AUTHORITY));
         var _ = askedIn(2 * Neighbourhood.RESTS_AFTER);
 
         assertThat(askedIn(TICKS)).hasSize(TICKS / 2);

@@ -23,7 +23,7 @@ class WriterQuotasTest {
 
     WriterQuotasTest() {
         node.on(new Gossip.Quoted(writer -> writer.equals(Lone.writer(1)) ? SMALL : null));
-        node.meetKeeper(1, new Nearness("s1", false));
+        node.meetKeeper(1, new Nearness("s1", Tier.EDGE));
     }
 
     @Test

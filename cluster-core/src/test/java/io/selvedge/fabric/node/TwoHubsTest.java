@@ -2,6 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.fabric.node;
 
+import static io.selvedge.fabric.gossip.GossipSettings.HUB_HEARS;
+import static io.selvedge.fabric.gossip.GossipSettings.TO_HUB_BURST;
+import static io.selvedge.fabric.gossip.GossipSettings.TO_HUB_PEAK;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.fabric.gossip.GossipSettings;
@@ -14,6 +17,7 @@ import io.selvedge.fabric.record.Signer;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
+import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
 import io.selvedge.testing.TestKeys;
@@ -28,9 +32,12 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** I4: hubs 0 and 1 tell each other all that there is to tell, and take no flood of records. */
+/**
+ * I4: the authority (0) and a second connector (1) tell each other all that there is to tell, and
+ * take no flood of records.
+ */
 class TwoHubsTest {
     private static final Signer AUTHORITY = TestKeys.signer(100);
     private static final int NODES = Integer.getInteger("selvedge.nodes", 600);
@@ -44,43 +51,58 @@ class TwoHubsTest {
     private int turnedAway;
 
     @ParameterizedTest
-    @ValueSource(doubles = {0, 0.1})
-    void anEmptyOneCatchesUpAndObservesAllWithNothingTurnedAway(double lost) {
+    @CsvSource({"1, 0", "1, 0.1", "0, 0", "0, 0.1"})
+    void anEmptyOneCatchesUpAndObservesAllWithNothingTurnedAway(int empty, double lost) {
         loss = lost;
-        publish(0, 2, NODES, node -> grant(node, 1));
-        publish(0, 2, NODES, node -> observation(0, node, 1));
+        int full = 1 - empty;
+        publish(full, 2, NODES, node -> grant(node, 1));
+        publish(full, 2, NODES, node -> observation(full, node, 1));
         meet();
         runUntilBothHoldAll();
-        publish(1, 2, NODES, node -> observation(1, node, 1));
+        publish(empty, 2, NODES, node -> observation(empty, node, 1));
         runUntilBothHoldAll();
 
-        assertThat(hubs.get(1).view().grants()).hasSize(NODES);
+        assertThat(hubs.get(empty).view().grants()).hasSize(NODES);
         assertThat(turnedAway).isZero();
     }
 
     @Test
-    void ofOneThatWritesWithoutEndSomeEightRecordsASecondAreTaken() {
-        assertThat(taken(number -> observation(1, number % 2, number)))
-                .isBetween(8L * SECONDS, 8L * SECONDS + 48);
+    void ofOneThatWritesWithoutEndSomeTwoRecordsASecondAreTaken() {
+        assertThat(taken(1, number -> observation(1, number % 2, number)))
+                .isBetween(2L * SECONDS, 2L * SECONDS + 26);
     }
 
     @Test
-    void andAllThatItPassesOnAfterwards() {
-        taken(number -> observation(1, 0, number));
-
-        assertThat(taken(number -> grant(2, number))).isEqualTo(100 * SECONDS);
+    void aConnectorIsHeardAtItsPaceAndTheAuthorityBeyond() {
+        assertThat(taken(1, number -> grant(2, number)))
+                .isBetween((long) TO_HUB_PEAK * SECONDS, TO_HUB_BURST + HUB_HEARS * (SECONDS + 1L));
+        assertThat(taken(0, number -> grant(2, number))).isEqualTo(100 * SECONDS);
     }
 
-    /** Of a hundred records a second that hub 1 pushes. */
-    private long taken(IntFunction<SignedRecord> records) {
+    @Test
+    void aConnectorIsNotBlamedForWritersThatAreStrangersHere() {
+        taken(1, number -> observation(2, 2, number));
+
+        assertThat(
+                        taken(
+                                1,
+                                number ->
+                                        number % 3 == 0
+                                                ? grant(3, number)
+                                                : observation(2, 2, 1_000 + number)))
+                .isGreaterThan(10L * SECONDS);
+    }
+
+    /** Of a hundred records a second that one pushes to the other. */
+    private long taken(int from, IntFunction<SignedRecord> records) {
         long taken = 0;
         for (int number = 1; number <= 100 * SECONDS; number++) {
             now = now.plusMillis(10);
-            var bytes = SignedDatagram.seal(TestKeys.signer(1), push(records.apply(number)));
+            var bytes = SignedDatagram.seal(TestKeys.signer(from), push(records.apply(number)));
             var effects =
-                    hubs.getFirst()
+                    hubs.get(1 - from)
                             .on(
-                                    new FabricInput.Datagram(Statements.address(1), bytes),
+                                    new FabricInput.Datagram(Statements.address(from), bytes),
                                     now,
                                     random);
             taken += effects.stream().filter(FabricEffect.Store.class::isInstance).count();
@@ -162,7 +184,9 @@ class TwoHubsTest {
         var says =
                 new Payload.NodeGrant(
                         "node" + node,
-                        like.roles(),
+                        node == 1
+                                ? new TreeSet<>(Set.of(Role.CONNECTOR, Role.AGENT))
+                                : like.roles(),
                         like.site(),
                         "",
                         "",

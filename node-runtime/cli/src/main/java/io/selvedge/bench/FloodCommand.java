@@ -28,6 +28,9 @@ final class FloodCommand extends BenchmarkCommand {
     @Option(names = "--hub", description = "A second connector floods, and no edge.")
     private boolean hub;
 
+    @Option(names = "--minute", description = "The first kind alone, for a minute.")
+    private boolean minute;
+
     @Override
     Benchmark benchmark(Checkout current, Progress progress) {
         if (rate < 1) {
@@ -35,8 +38,8 @@ final class FloodCommand extends BenchmarkCommand {
         }
         return hub
                 ? new FloodedConnector(
-                        current.file("examples/standby"), "cloud2", rate, first, progress)
+                        current.file("examples/standby"), "cloud2", rate, first, minute, progress)
                 : new FloodedConnector(
-                        current.file("examples/demo"), "edge3", rate, first, progress);
+                        current.file("examples/demo"), "edge3", rate, first, minute, progress);
     }
 }

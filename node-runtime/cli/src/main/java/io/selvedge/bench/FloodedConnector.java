@@ -30,9 +30,15 @@ import java.util.stream.DoubleStream;
  * more, and how much later an edge hears of a change.
  *
  * @param first the kind that meets a connector which has slowed nothing yet
+ * @param minute whether that goes on for a minute, and no other follows
  */
 record FloodedConnector(
-        Path manifests, String hostile, int rate, Flooder.Kind first, Progress progress)
+        Path manifests,
+        String hostile,
+        int rate,
+        Flooder.Kind first,
+        boolean minute,
+        Progress progress)
         implements Benchmark {
     private static final String NAME = "bench";
 
@@ -58,6 +64,9 @@ record FloodedConnector(
         Await.pass(SETTLING);
         // The least of several: a JVM that has just started still compiles.
         double idle = DoubleStream.generate(() -> spent(connector)).limit(5).min().orElseThrow();
+        if (minute) {
+            return firstMinute(lab, connector, idle);
+        }
         var figures = new ArrayList<Figure>();
         var delays = new ArrayList<Double>();
         // In two rounds, or what the authority does after a change would count as the flood's.
@@ -92,6 +101,30 @@ record FloodedConnector(
                         Unit.SECONDS,
                         delays.get(Math.ceilDiv(delays.size() * 99, 100) - 1) - usual));
         return figures;
+    }
+
+    private List<Figure> firstMinute(Lab lab, NetworkProcesses connector, double idle)
+            throws IOException {
+        var flooder = flood(lab, first);
+        try {
+            var more =
+                    DoubleStream.generate(() -> spent(connector) - idle)
+                            .limit(Duration.ofMinutes(1).dividedBy(WATCHED))
+                            .summaryStatistics();
+            return List.of(
+                    new Figure(
+                            "minute",
+                            "more in the first minute: " + name(first),
+                            Unit.MILLISECONDS,
+                            more.getAverage()),
+                    new Figure(
+                            "dearest",
+                            "in its dearest %d s".formatted(WATCHED.toSeconds()),
+                            Unit.MILLISECONDS,
+                            more.getMax()));
+        } finally {
+            flooder.destroyForcibly();
+        }
     }
 
     private double spent(Lab lab, NetworkProcesses connector, Flooder.Kind kind)

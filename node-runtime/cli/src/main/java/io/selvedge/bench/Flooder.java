@@ -35,8 +35,8 @@ import java.util.stream.Stream;
 
 /** A node with a valid key that says one kind of message, each time another, until it is killed. */
 final class Flooder {
-    /** More than a node remembers to have proven. */
-    private static final int DIFFERENT = 1_500;
+    /** More than a node remembers to have proven, and than it hears of one in a minute. */
+    private static final int DIFFERENT = 2_400;
 
     /** Above all that the node, or a former flood, has used. */
     @SuppressWarnings("TimeInStaticInitializer") // a process is one flood

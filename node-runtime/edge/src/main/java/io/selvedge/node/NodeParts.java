@@ -19,7 +19,6 @@ import io.selvedge.driver.nft.NftDriver;
 import io.selvedge.driver.nft.Tripwire;
 import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.IpAddress;
 import io.selvedge.model.Report;
 import io.selvedge.node.core.NodeEffect;
 import io.selvedge.node.core.NodeInput;
@@ -201,19 +200,11 @@ record NodeParts(
         var brake = new FloodBrake(new Commands(List.of()));
         return input -> {
             if (input instanceof NodeInput.PathsSeen(var plan, var observed, _)) {
-                board.talkers().take().stream().filter(this::isNoHub).forEach(brake::slow);
+                board.talkers().take().forEach(brake::slow);
                 brake.look(() -> observed.relayChildren(plan), System.nanoTime() / 1_000_000);
                 board.leave(new StatusBoard.Slowed(brake.slowed()));
             }
         };
-    }
-
-    /** Hubs hold all records, and may have all to tell each other. */
-    private boolean isNoHub(IpAddress address) {
-        var decided = board.decided();
-        var node = decided == null ? null : decided.view().nodeAt(address);
-        var grant = decided == null || node == null ? null : decided.view().grant(node);
-        return grant != null && !grant.payload().isHub();
     }
 
     @Override

@@ -5,7 +5,10 @@ package io.selvedge.node;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.javadsl.Behaviors;
 import io.selvedge.disk.FolderDisk;
+import io.selvedge.fabric.gossip.Tier;
+import io.selvedge.model.Bytes;
 import io.selvedge.model.Cause;
+import io.selvedge.model.IpAddress;
 import io.selvedge.model.Report;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.fabric.GossipSocket;
@@ -18,10 +21,12 @@ import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.OperationLedger;
 import io.selvedge.node.status.StatusBoard;
 import io.selvedge.node.status.SteadyClock;
+import io.selvedge.node.status.Talkers;
 import io.selvedge.report.OutboxSettings;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -80,7 +85,7 @@ final class ReportDesk {
                                 identity.signer(),
                                 FolderDisk.at(settings.dataDir().resolve("outbox")),
                                 OutboxSettings.DEFAULT.with(
-                                        settings.outboxBytes(), !identity.grant().isHub()),
+                                        settings.outboxBytes(), Tier.of(identity.grant())),
                                 intake,
                                 refusals,
                                 (address, received) ->
@@ -88,18 +93,21 @@ final class ReportDesk {
                                                 address,
                                                 settings.gatewayPort(),
                                                 "reports",
-                                                (from, datagram) -> {
-                                                    board.talkers()
-                                                            .reported(
-                                                                    from,
-                                                                    SteadyClock.CLOCK.instant());
-                                                    received.accept(from, datagram);
-                                                },
+                                                paced(board.talkers(), received),
                                                 board.faults()),
                                 sink,
                                 board,
                                 core,
                                 InstantSource.system(),
                                 random.nextLong())));
+    }
+
+    private static BiConsumer<IpAddress, Bytes> paced(
+            Talkers talkers, BiConsumer<IpAddress, Bytes> received) {
+        return (from, datagram) -> {
+            if (talkers.reported(from, SteadyClock.CLOCK.instant())) {
+                received.accept(from, datagram);
+            }
+        };
     }
 }

@@ -3,6 +3,7 @@
 package io.selvedge.sim.scale;
 
 import io.selvedge.fabric.gossip.Gossip.Nearness;
+import io.selvedge.fabric.gossip.Tier;
 import io.selvedge.fabric.trust.Subscriptions;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
@@ -48,7 +49,8 @@ final class Layout {
         for (int node = 0; node < settings.nodes(); node++) {
             subjects.add(new Subject(CLUSTER, uid(random)));
             ownScopes.add(new Scope.OfNode(subjects.getLast()));
-            nearness.add(new Nearness(siteName(node), node == CONNECTOR));
+            nearness.add(
+                    new Nearness(siteName(node), node == CONNECTOR ? Tier.AUTHORITY : Tier.EDGE));
             backbone.add(new TreeSet<>());
             naive.add(new TreeSet<>());
             if (node != CONNECTOR) {

@@ -235,7 +235,12 @@ final class ScaleWorld {
         var node = node(number);
         if (node.looksAround) {
             node.looksAround = false;
-            on(number, new Gossip.Neighbours(layout.siteName(number), reached(number)));
+            on(
+                    number,
+                    new Gossip.Neighbours(
+                            layout.siteName(number),
+                            layout.nearness(number).tier(),
+                            reached(number)));
         }
         on(number, new Gossip.Tick());
         if (++node.ticks % ANNOUNCE_TICKS == 0) {

@@ -276,8 +276,9 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
                             settings.controlPort(),
                             "gossip",
                             (from, datagram) -> {
-                                board.talkers().gossiped(from, clock.instant());
-                                if (!rates.take(from, datagram.size(), clock.instant())) {
+                                var now = clock.instant();
+                                if (!board.talkers().gossiped(from, now)
+                                        || !rates.take(from, datagram.size(), now)) {
                                     datagrams.shed();
                                 } else if (datagrams.enter(from, datagram.size())) {
                                     actor.tell(new Incoming(from, datagram, millis()));

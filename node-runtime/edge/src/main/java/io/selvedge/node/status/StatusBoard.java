@@ -3,6 +3,7 @@
 package io.selvedge.node.status;
 
 import io.selvedge.fabric.gossip.Refusal;
+import io.selvedge.fabric.gossip.Tier;
 import io.selvedge.fabric.service.Services;
 import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Cidr;
@@ -118,7 +119,7 @@ public final class StatusBoard {
             new Fabric(null, new TreeMap<>(), false, false, new TreeMap<>(), Gossiped.NOTHING);
 
     private final FlightRecorder flights = new FlightRecorder(() -> System.nanoTime() / 1_000_000);
-    private final Talkers talkers = new Talkers();
+    private final Talkers talkers = new Talkers(this::tierBeforeHub);
     private final Faults faults = new Faults();
     private final Faults notes = new Faults();
     private final Heartbeats heartbeats = new Heartbeats(System::nanoTime);
@@ -172,6 +173,19 @@ public final class StatusBoard {
 
     public Talkers talkers() {
         return talkers;
+    }
+
+    private @Nullable Tier tierBeforeHub(IpAddress sender) {
+        var now = decided();
+        var node = now == null ? null : now.view().nodeAt(sender);
+        if (now == null || node == null) {
+            return null;
+        }
+        var own = now.view().grant(now.plan().self());
+        var grant = now.view().grant(node);
+        return (own != null && own.payload().isHub() && grant != null)
+                ? Tier.of(grant.payload())
+                : null;
     }
 
     public Slowed slowed() {

@@ -3,16 +3,21 @@
 package io.selvedge.node.status;
 
 import io.selvedge.fabric.gossip.GossipSettings;
+import io.selvedge.fabric.gossip.Recent;
+import io.selvedge.fabric.gossip.Tier;
 import io.selvedge.fabric.node.SenderRates;
 import io.selvedge.model.IpAddress;
 import io.selvedge.report.OutboxSettings;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Finds who sends more datagrams, for some seconds or in the long run, than an honest edge or cloud
- * agent sends to a hub. Thread-safe.
+ * Finds who sends a hub more datagrams, for some seconds or in the long run, than an honest node of
+ * its tier. Thread-safe.
  */
 public final class Talkers {
     /** Half as many again as an edge allows itself. */
@@ -27,34 +32,71 @@ public final class Talkers {
     /** For so long datagrams may be held up on their way, and then come all at once. */
     static final int LATE_SECONDS = 3;
 
+    /** A connector's tunnel carries for many: it is slowed only above what any release has sent. */
+    static final int CONNECTOR_PER_SECOND = 160;
+
+    private static final int CONNECTOR_AT_ONCE = 512;
+    private static final Duration UNHEARD = Duration.ofSeconds(1);
+    private static final int UNHEARD_MAX = 1_024;
+
     private final Door gossip = new Door(GOSSIP_PER_SECOND);
     private final Door reports = new Door(REPORTS_PER_SECOND);
     private final Set<IpAddress> beyond = new HashSet<>();
 
-    private record Door(SenderRates<IpAddress> lasting, SenderRates<IpAddress> peak) {
+    private final Function<IpAddress, @Nullable Tier> tiers;
 
+    private record Door(
+            SenderRates<IpAddress> lasting,
+            SenderRates<IpAddress> peak,
+            SenderRates<IpAddress> connectors,
+            Recent<IpAddress, Instant> unheardUntil) {
         Door(int perSecond) {
             this(
                     SenderRates.counting(perSecond, AT_ONCE),
-                    SenderRates.counting(PEAK, GossipSettings.TO_HUB_BURST + LATE_SECONDS * PEAK));
+                    SenderRates.counting(PEAK, GossipSettings.TO_HUB_BURST + LATE_SECONDS * PEAK),
+                    SenderRates.counting(CONNECTOR_PER_SECOND, CONNECTOR_AT_ONCE),
+                    new Recent<>(UNHEARD_MAX));
         }
     }
 
-    public void gossiped(IpAddress from, Instant now) {
-        count(gossip, from, now);
+    /**
+     * @param tiers null for a stranger, and for all while this node is no hub
+     */
+    Talkers(Function<IpAddress, @Nullable Tier> tiers) {
+        this.tiers = tiers;
     }
 
-    public void reported(IpAddress from, Instant now) {
-        count(reports, from, now);
+    /** Whether it is worth reading: nothing is, until its sender has kept its pace for a second. */
+    public boolean gossiped(IpAddress from, Instant now) {
+        return count(gossip, from, now);
     }
 
-    private synchronized void count(Door door, IpAddress from, Instant now) {
-        if (!door.lasting().take(from, 0, now) || !door.peak().take(from, 0, now)) {
+    /** As {@link #gossiped}, and counted apart. */
+    public boolean reported(IpAddress from, Instant now) {
+        return count(reports, from, now);
+    }
+
+    private synchronized boolean count(Door door, IpAddress from, Instant now) {
+        var tier = tiers.apply(from);
+        if (tier == null || !tier.isPaced()) {
+            return true;
+        }
+        boolean paced = door.peak().take(from, 0, now);
+        boolean bearable =
+                tier.isHub()
+                        ? door.connectors().take(from, 0, now)
+                        : door.lasting().take(from, 0, now) && paced;
+        if (!bearable) {
             beyond.add(from);
         }
+        if (!paced) {
+            door.unheardUntil().put(from, now.plus(UNHEARD));
+        }
+        var until = door.unheardUntil().get(from);
+        return until == null || now.isAfter(until);
     }
 
-    /** Those who have sent too many since the last call. */
+    /** Those whose tunnels are to be slowed, for what they sent since the last call. */
     public synchronized Set<IpAddress> take() {
         var taken = Set.copyOf(beyond);
         beyond.clear();

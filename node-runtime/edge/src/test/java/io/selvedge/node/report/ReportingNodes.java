@@ -6,6 +6,7 @@ import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.typed.ActorRef;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.disk.MemoryDisk;
+import io.selvedge.fabric.gossip.Tier;
 import io.selvedge.fabric.record.RecordSigner;
 import io.selvedge.model.Cause;
 import io.selvedge.model.Report;
@@ -26,7 +27,12 @@ import org.jspecify.annotations.Nullable;
 public final class ReportingNodes implements AutoCloseable {
     private static final OutboxSettings SETTINGS =
             new OutboxSettings(
-                    1 << 20, 1_090, 16, Duration.ofMillis(100), Duration.ofSeconds(1), false);
+                    1 << 20,
+                    1_090,
+                    16,
+                    Duration.ofMillis(100),
+                    Duration.ofSeconds(1),
+                    Tier.AUTHORITY);
     private static final int INTAKE_MAX = 1_000;
 
     private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load("fabric"));

@@ -6,6 +6,7 @@ import static io.selvedge.fabric.gossip.GossipSettings.TO_HUB_PEAK;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.fabric.gossip.GossipSettings;
+import io.selvedge.fabric.gossip.Tier;
 import io.selvedge.model.IpAddress;
 import io.selvedge.report.OutboxSettings;
 import java.time.Instant;
@@ -14,15 +15,16 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class TalkersTest {
-    private static final IpAddress EDGE = IpAddress.parse("100.64.0.11");
+    private static final IpAddress SENDER = IpAddress.parse("100.64.0.11");
 
-    private final Talkers talkers = new Talkers();
+    private Tier tier = Tier.EDGE;
+    private final Talkers talkers = new Talkers(_ -> tier);
     private Instant now = Instant.EPOCH;
 
     @Test
     void anEdgeThatSendsAllItMayIsNoFlood() {
         IntStream.range(0, Talkers.LATE_SECONDS * TO_HUB_PEAK)
-                .forEach(_ -> talkers.gossiped(EDGE, Instant.EPOCH));
+                .forEach(_ -> talkers.gossiped(SENDER, Instant.EPOCH));
         send(TO_HUB_PEAK, GossipSettings.TO_HUB_AT_ONCE / TO_HUB_PEAK - 1, talkers::gossiped);
         send(GossipSettings.TO_HUB_PER_SECOND, 3_600, talkers::gossiped);
         send(TO_HUB_PEAK, GossipSettings.TO_HUB_AT_ONCE / TO_HUB_PEAK, talkers::reported);
@@ -34,16 +36,50 @@ class TalkersTest {
     @Test
     void whoStaysBelowTheKernelsLimitIsFoundToo() {
         send(300, 3, talkers::gossiped);
-        assertThat(talkers.take()).containsExactly(EDGE);
+        assertThat(talkers.take()).containsExactly(SENDER);
         assertThat(talkers.take()).isEmpty();
 
         send(100, 60, talkers::reported);
-        assertThat(talkers.take()).containsExactly(EDGE);
+        assertThat(talkers.take()).containsExactly(SENDER);
+    }
+
+    @Test
+    void aConnectorIsHeardAtItsPeakForGood() {
+        tier = Tier.CONNECTOR;
+        send(TO_HUB_PEAK, 3_600, heard(true));
+        assertThat(talkers.take()).isEmpty();
+    }
+
+    @Test
+    void aboveItItIsNotReadAndFarAboveItIsSlowed() {
+        tier = Tier.CONNECTOR;
+        send(Talkers.CONNECTOR_PER_SECOND, 60, talkers::reported);
+        assertThat(talkers.reported(SENDER, now)).isFalse();
+        assertThat(talkers.gossiped(SENDER, now)).isTrue();
+        send(Talkers.CONNECTOR_PER_SECOND, 2, talkers::gossiped);
+        send(Talkers.CONNECTOR_PER_SECOND, 60, heard(false));
+        send(TO_HUB_PEAK, 2, talkers::gossiped);
+        send(TO_HUB_PEAK, 60, heard(true));
+        assertThat(talkers.take()).isEmpty();
+
+        send(300, 4, talkers::gossiped);
+        assertThat(talkers.take()).containsExactly(SENDER);
+    }
+
+    @Test
+    void theAuthorityKeepsNoPace() {
+        tier = Tier.AUTHORITY;
+        send(300, 60, heard(true));
+        assertThat(talkers.take()).isEmpty();
+    }
+
+    private BiConsumer<IpAddress, Instant> heard(boolean expected) {
+        return (from, at) -> assertThat(talkers.gossiped(from, at)).isEqualTo(expected);
     }
 
     private void send(int perSecond, int seconds, BiConsumer<IpAddress, Instant> door) {
         for (long i = 0; i < (long) perSecond * seconds; i++) {
-            door.accept(EDGE, now.plusMillis(i * 1_000 / perSecond));
+            door.accept(SENDER, now.plusMillis(i * 1_000 / perSecond));
         }
         now = now.plusSeconds(seconds);
     }
