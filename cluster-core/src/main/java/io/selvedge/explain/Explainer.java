@@ -91,6 +91,33 @@ public final class Explainer {
         return new Explainer(now, here, found, there).chain();
     }
 
+    /** The links that a node which holds all records knows of two granted ones without asking. */
+    public static List<Reached> byRecords(View view, Subject from, Subject to) {
+        var here = Objects.requireNonNull(view.grant(from));
+        var there = Objects.requireNonNull(view.grant(to));
+        var granted = granted(here, there);
+        if (here.payload().podCidrs().isEmpty() || there.payload().podCidrs().isEmpty()) {
+            return List.of(granted);
+        }
+        var allowed =
+                new Reached(
+                        Link.COMMUNITY,
+                        State.HOLDS,
+                        "their grants let their pods talk",
+                        granted.records(),
+                        "");
+        return List.of(granted, Apart.of(view, from, to).orElse(allowed));
+    }
+
+    private static Reached granted(Believed<NodeGrant> here, Believed<NodeGrant> there) {
+        return new Reached(
+                Link.GRANT,
+                State.HOLDS,
+                "%s has %s, %s has %s".formatted(name(here), pods(here), name(there), pods(there)),
+                List.of(here.record(), there.record()),
+                "");
+    }
+
     private static Explanation ungranted(String from, String to, String says, String fix) {
         return new Explanation(
                 from, to, List.of(new Reached(Link.GRANT, State.BROKEN, says, List.of(), fix)));
@@ -138,10 +165,7 @@ public final class Explainer {
     }
 
     private Explanation chain() {
-        holds(
-                Link.GRANT,
-                "%s has %s, %s has %s".formatted(name(here), pods(here), name(there), pods(there)),
-                List.of(here.record(), there.record()));
+        links.add(granted(here, there));
         if (community() && path()) {
             ike();
             var allowed = allowance();

@@ -20,6 +20,7 @@ import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -84,6 +85,17 @@ class ExplainerTest {
         assertThat(broken.link()).isEqualTo(Link.COMMUNITY);
         assertThat(broken.says()).contains("node1 is in line, node3 in office");
         assertThat(broken.fix()).contains("members of one Community");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"node0", "node2", "node3"})
+    void recordsAloneSayOfTheFirstLinksWhatTheNodeWould(String other) {
+        var from = Objects.requireNonNull(Explainer.find(view, "node1"));
+        var to = Objects.requireNonNull(Explainer.find(view, other));
+
+        assertThat(Explainer.byRecords(view, from, to))
+                .usingRecursiveFieldByFieldElementComparatorOnFields("link", "state", "fix")
+                .isEqualTo(explain(other).links().subList(0, 2));
     }
 
     @Test

@@ -3,6 +3,7 @@
 package io.selvedge.bench;
 
 import io.selvedge.bench.Figure.Unit;
+import io.selvedge.command.ExitCode;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Exec;
 import io.selvedge.lab.Interruptible;
@@ -13,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Whole processes that ask the nodes of a lab, in turns with a JVM that begins and ends with the
@@ -27,11 +29,30 @@ record AnswerTimes(Path manifests, Progress progress) implements Benchmark {
     /** Five JVMs that have just started keep two processors busy. */
     private static final Duration SETTLING = Duration.ofSeconds(30);
 
-    private static final List<List<String>> QUESTIONS =
+    /** A question, and how it has to end. */
+    private record Typed(String id, String when, String line, ExitCode code) {}
+
+    private static final List<Typed> QUESTIONS =
             List.of(
-                    List.of("status"),
-                    List.of("explain", "edge1", "edge2"),
-                    List.of("why-not", "edge1", "edge2"));
+                    new Typed("status", "all is well", "status", ExitCode.DONE),
+                    new Typed("explain", "all is well", "explain edge1 edge2", ExitCode.DONE),
+                    new Typed("why-not", "all is well", "why-not edge1 edge2", ExitCode.DONE),
+                    new Typed("apart", "no Community", "why-not edge1 edge3", ExitCode.FAILED),
+                    new Typed(
+                            "lostEcho",
+                            "no such pod",
+                            "explain edge1 10.244.2.99 --no-wait",
+                            ExitCode.UNREACHABLE));
+
+    /** They end where otherwise their first answer does. */
+    private static final List<Typed> OF_THE_SILENT =
+            List.of(
+                    new Typed("silentStatus", "edge2 is silent", "status --no-wait", ExitCode.DONE),
+                    new Typed(
+                            "silentWhyNot",
+                            "edge2 is silent",
+                            "why-not edge1 edge2 --no-wait",
+                            ExitCode.UNREACHABLE));
 
     private static final List<String> JVM =
             List.of(
@@ -51,40 +72,67 @@ record AnswerTimes(Path manifests, Progress progress) implements Benchmark {
             }
             Await.pass(SETTLING);
             progress.print("the lab has converged, and is asked");
-            var rounds = new ArrayList<List<Figure>>();
-            for (int i = 0; i < TIMES; i++) {
-                rounds.add(ask(build));
+            var figures = new ArrayList<>(medians(build, QUESTIONS));
+            var edge =
+                    Long.toString(
+                            LabSession.of(LAB, progress)
+                                    .open()
+                                    .process("edge2")
+                                    .pid()
+                                    .orElseThrow());
+            progress.print("the JVM of edge2 stands still");
+            Exec.must(List.of("kill", "-STOP", edge), "");
+            try {
+                medians(build, OF_THE_SILENT).stream().skip(1).forEach(figures::add);
+            } finally {
+                Exec.must(List.of("kill", "-CONT", edge), "");
             }
-
-            return new Series(build.name(), rounds).medians();
+            return figures;
         } finally {
             Interruptible.tidy(() -> build.selvedge("lab", "--lab", LAB, "down"));
         }
     }
 
+    private static List<Figure> medians(Checkout build, List<Typed> questions) {
+        return new Series(
+                        build.name(),
+                        Stream.generate(() -> ask(build, questions)).limit(TIMES).toList())
+                .medians();
+    }
+
     /** Edges begin their cluster plane after their tunnels. */
     private static boolean answers(Checkout build) {
         try {
-            var _ = ask(build);
+            var _ = ask(build, QUESTIONS);
             return true;
         } catch (LabException notYet) {
             return false;
         }
     }
 
-    private static List<Figure> ask(Checkout build) {
+    private static List<Figure> ask(Checkout build, List<Typed> questions) {
         var figures = new ArrayList<Figure>();
         double jvm = seconds(() -> Exec.run(JVM, ""));
         figures.add(new Figure("jvm", "a JVM that begins and ends", Unit.SECONDS, jvm));
-        for (var question : QUESTIONS) {
-            var words = new ArrayList<>(question);
-            words.addAll(List.of("--config", LabSession.authorityConfig(LAB).toString()));
-            double whole = seconds(() -> build.selvedge(words.toArray(String[]::new)));
-            var name = question.getFirst();
-            var beyond = "  selvedge %s, beyond that".formatted(name);
-            figures.add(new Figure(name, beyond, Unit.SECONDS, whole - jvm));
+        for (var question : questions) {
+            double whole = seconds(() -> ask(build, question));
+            var beyond = "  beyond that, %s: %s".formatted(question.when(), question.line());
+            figures.add(new Figure(question.id(), beyond, Unit.SECONDS, whole - jvm));
         }
         return figures;
+    }
+
+    private static void ask(Checkout build, Typed question) {
+        var words = new ArrayList<>(List.of(build.file("selvedge").toString()));
+        words.addAll(List.of(question.line().split(" ")));
+        words.addAll(List.of("--config", LabSession.authorityConfig(LAB).toString()));
+        var result = Exec.run(words, "");
+        if (result.code() != question.code().code()) {
+            throw new LabException(
+                    "'%s' ended with %d: %s"
+                            .formatted(
+                                    question.line(), result.code(), result.out() + result.err()));
+        }
     }
 
     private static double seconds(Runnable work) {

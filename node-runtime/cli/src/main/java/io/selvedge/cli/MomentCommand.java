@@ -4,16 +4,15 @@ package io.selvedge.cli;
 
 import io.selvedge.command.CommandException;
 import io.selvedge.command.ExitCode;
+import io.selvedge.command.FabricApi;
 import io.selvedge.command.OutputOption;
 import io.selvedge.command.Shown;
 import io.selvedge.host.PlainQuestion;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +23,7 @@ import picocli.CommandLine.Spec;
 
 /** A command that shows how things stood at a moment. */
 abstract class MomentCommand implements Callable<Integer> {
-    /** Who asks how things stand is not kept waiting by nodes that are silent. */
+    /** For an authority that has just started. */
     private static final int PATIENCE_SECONDS = 5;
 
     private final String path;
@@ -54,27 +53,9 @@ abstract class MomentCommand implements Callable<Integer> {
         this.things = things;
     }
 
-    /**
-     * How nodes fare now, by their names, once they were asked; empty for a moment of the past, or
-     * if it takes long.
-     */
-    final CompletableFuture<Map<String, Shown>> health() {
-        return at == null && !output.isJson()
-                ? CompletableFuture.supplyAsync(this::checked)
-                        .completeOnTimeout(Map.of(), PATIENCE_SECONDS, TimeUnit.SECONDS)
-                : CompletableFuture.completedFuture(Map.of());
-    }
-
-    private Map<String, Shown> checked() {
-        var health = new HashMap<String, Shown>();
-        try {
-            new Shown(authority.ask("checks", new LinkedHashMap<>()))
-                    .objects("nodes")
-                    .forEach(node -> health.put(node.text("node"), node));
-        } catch (IOException | CommandException nobody) {
-            return Map.of();
-        }
-        return health;
+    /** Whom to ask how nodes fare; nobody for a moment of the past, or for a document. */
+    final Optional<FabricApi> present() {
+        return at == null && !output.isJson() ? Optional.of(authority) : Optional.empty();
     }
 
     /** What people are shown, in lines that end. */
@@ -111,7 +92,7 @@ abstract class MomentCommand implements Callable<Integer> {
     }
 
     /** What it would do, had picocli read that question. */
-    final PlainQuestion.Answer answer(PlainQuestion question) {
+    PlainQuestion.Answer answer(PlainQuestion question) {
         authority = new AuthorityClient(question);
         output = OutputOption.of(question.json());
         return this::print;

@@ -2,16 +2,27 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.command.CommandException;
 import io.selvedge.command.ExitCode;
+import io.selvedge.command.FabricApi;
 import io.selvedge.command.Shown;
 import io.selvedge.command.Table;
+import io.selvedge.command.WaitOption;
+import io.selvedge.host.PlainQuestion;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 
 /** {@code selvedge status}: the fabric, as it is or was. */
 @Command(
@@ -21,48 +32,85 @@ import picocli.CommandLine.Command;
 final class StatusCommand extends MomentCommand {
     private static final int SERVICES_MAX = 30;
 
-    private CompletableFuture<Map<String, Shown>> asked = new CompletableFuture<>();
+    private static final int PATIENCE_SECONDS = 5;
+    private static final Shown NOTHING = new Shown(Map.of());
+    private static final String UNWELL =
+            "! not every node says that all its tunnels carry; see why: selvedge doctor\n";
+
+    @Mixin private WaitOption patience = new WaitOption();
+
+    private CompletableFuture<Shown> asked = new CompletableFuture<>();
 
     StatusCommand() {
         super("/v1/status", "nodes");
     }
 
+    @Override
+    PlainQuestion.Answer answer(PlainQuestion question) {
+        patience = WaitOption.of(question.hurried());
+        return super.answer(question);
+    }
+
     /** Nodes are asked while the authority looks up what it knows. */
     @Override
     ExitCode print(PrintWriter out) throws IOException {
-        asked = health();
-        return super.print(out);
+        asked = checks(true);
+        var code = super.print(out);
+        if (patience.goesOn(out, asked.join())) {
+            out.print(latecomers(asked.join().texts("awaited"), byName(checks(false).join())));
+            out.flush();
+        }
+        return code;
+    }
+
+    private CompletableFuture<Shown> checks(boolean atOnce) {
+        return present()
+                .map(api ->
+                        CompletableFuture.supplyAsync(() -> checks(api, atOnce))
+                                .completeOnTimeout(NOTHING, PATIENCE_SECONDS, TimeUnit.SECONDS))
+                .orElse(CompletableFuture.completedFuture(NOTHING));
+    }
+
+    private static Shown checks(FabricApi api, boolean atOnce) {
+        var none = new LinkedHashMap<String, String>();
+        try {
+            return atOnce
+                    ? WaitOption.glance(api, "checks", none)
+                    : new Shown(api.ask("checks", none));
+        } catch (IOException | CommandException nobody) {
+            return NOTHING;
+        }
+    }
+
+    private static Map<String, Shown> byName(Shown checks) {
+        var health = new HashMap<String, Shown>();
+        checks.objects("nodes").forEach(node -> health.put(node.text("node"), node));
+        return health;
+    }
+
+    private static String latecomers(List<String> names, Map<String, Shown> health) {
+        if (health.isEmpty()) {
+            return "! nothing has come; ask again, with more patience: selvedge doctor\n";
+        }
+        var late = names.stream().filter(health::containsKey).map(health::get).toList();
+        var table = new Table("NODE", "HEALTH", "DROPPED", "PROBLEM");
+        late.forEach(check ->
+                table.row(
+                        check.text("node"),
+                        check.text("health"),
+                        check.text("dropped"),
+                        check.text("problem")));
+        return table.filled() + warning(health.values());
+    }
+
+    private static String warning(Collection<Shown> checks) {
+        return checks.stream().allMatch(check -> check.text("health").equals("carries"))
+                ? ""
+                : "\n" + UNWELL;
     }
 
     @Override
     String text(Shown status) {
-        var health = asked.join();
-        var nodes =
-                new Table(
-                        "NODE",
-                        "HEALTH",
-                        "DROPPED",
-                        "ROLES",
-                        "SITE",
-                        "FABRIC",
-                        "PODS",
-                        "SINCE",
-                        "LAST SEEN",
-                        "PROBLEM");
-        for (var node : status.objects("nodes")) {
-            var check = health.getOrDefault(node.text("name"), new Shown(Map.of()));
-            nodes.row(
-                    node.text("name"),
-                    check.text("health"),
-                    check.text("dropped"),
-                    node.list("roles"),
-                    node.text("site").isEmpty() ? node.text("name") : node.text("site"),
-                    node.text("fabricAddress"),
-                    node.list("podCidrs"),
-                    node.time("since"),
-                    node.time("lastSeen"),
-                    node.text("problem"));
-        }
         var tunnels = new Table("TUNNEL", "", "STATE", "SINCE", "DETAIL");
         for (var tunnel : status.objects("tunnels")) {
             tunnels.row(
@@ -89,11 +137,12 @@ final class StatusCommand extends MomentCommand {
         }
         var problems = new StringBuilder();
         status.texts("problems").forEach(each -> problems.append("! %s\n".formatted(each)));
-        boolean well =
-                health.values().stream().allMatch(check -> check.text("health").equals("carries"));
+
+        // While nodes still answer.
+        var others = Stream.of(tunnels, communities, services).map(Table::filled).toList();
+        var health = byName(asked.join());
         var tables =
-                Stream.of(nodes, tunnels, communities, services)
-                        .map(Table::filled)
+                Stream.concat(Stream.of(nodes(status, health).filled()), others.stream())
                         .filter(table -> !table.isEmpty())
                         .collect(Collectors.joining("\n"));
         return problems
@@ -101,9 +150,38 @@ final class StatusCommand extends MomentCommand {
                 + (all.size() > SERVICES_MAX
                         ? "and %d more, which -o json has\n".formatted(all.size() - SERVICES_MAX)
                         : "")
-                + (well
-                        ? ""
-                        : "\n! not every node says that all its tunnels carry; see why: selvedge doctor\n");
+                + warning(health.values());
+    }
+
+    private Table nodes(Shown status, Map<String, Shown> health) {
+        var awaited = Set.copyOf(asked.join().texts("awaited"));
+        var nodes =
+                new Table(
+                        "NODE",
+                        "HEALTH",
+                        "DROPPED",
+                        "ROLES",
+                        "SITE",
+                        "FABRIC",
+                        "PODS",
+                        "SINCE",
+                        "LAST SEEN",
+                        "PROBLEM");
+        for (var node : status.objects("nodes")) {
+            var check = health.getOrDefault(node.text("name"), NOTHING);
+            nodes.row(
+                    node.text("name"),
+                    awaited.contains(node.text("name")) ? "awaited" : check.text("health"),
+                    check.text("dropped"),
+                    node.list("roles"),
+                    node.text("site").isEmpty() ? node.text("name") : node.text("site"),
+                    node.text("fabricAddress"),
+                    node.list("podCidrs"),
+                    node.time("since"),
+                    node.time("lastSeen"),
+                    node.text("problem"));
+        }
+        return nodes;
     }
 
     private static String detail(Shown tunnel) {

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -27,7 +28,7 @@ class PlainQuestionTest {
             """
             {"status":200,"body":{"at":"2026-01-01T00:00:00Z","from":"a","to":"b","subjects":["x/a","x/b"],\
             "nodes":[{"node":"a","name":"a","health":"dead"}],\
-            "broken":{"from":"a","to":"b","link":"path","says":"so","fix":"see 'selvedge doctor'"},\
+            "broken":{"from":"a","to":"b","link":"path","says":"so","fix":"see 'selvedge doctor', 'selvedge get a', 'selvedge apply', 'selvedge ping'"},\
             "ways":[{"from":"a","to":"b","links":[{"link":"path","state":"broken","says":"x/a is away"}]}]}}\
             """;
     private static final String REFUSED =
@@ -42,14 +43,24 @@ class PlainQuestionTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "status --socket S", "status -o json --socket S", "status --socket S -o text",
-                "explain a b --socket S", "explain --socket S b -o json a",
-                        "why-not a b --socket S",
-                "why-not help status --socket S -o json", "why-not a b --socket S.gone",
-                        "status --lab nowhere --socket S",
+                "status --socket S",
+                "status -o json --socket S",
+                "status --socket S -o text",
+                "explain a b --socket S",
+                "explain --socket S b -o json a",
+                "why-not a b --socket S",
+                "why-not a --no-wait b --socket S -o json",
+                "status --no-wait --socket S",
+                "why-not help status --socket S -o json",
+                "why-not a b --socket S.gone",
+                "status --lab nowhere --socket S",
+                "why-not a b --config S.settings",
                 "explain a b --socket S --config S.conf"
             })
     void bothWaysAskPrintAndEndAlike(String typed) throws IOException {
+        Files.writeString(
+                Path.of(socket() + ".settings"),
+                "selvedge.node { name = a, data-dir = \"%s\" }".formatted(folder));
         var words = words(typed);
         var question = Objects.requireNonNull(PlainQuestion.of(words));
         for (var answer : List.of(BROKEN, REFUSED)) {
@@ -90,6 +101,7 @@ class PlainQuestionTest {
                 "explain a",
                 "explain a b c",
                 "status --help",
+                "status --no-wait --no-wait",
                 "explain a -h b",
                 "status --at 10m",
                 "status --lab",

@@ -93,12 +93,18 @@ public final class AuditApi {
                                                         : Present.UNKNOWN));
                 case "/v1/topology" ->
                         standing(asked, status -> ApiJson.of(FabricTopology.of(status)));
-                case "/v1/checks" -> inquire(asked, "checks");
+                case "/v1/checks" ->
+                        asked.text("within") == null
+                                ? inquire(asked, "checks")
+                                : inquire(asked, "checks", "within");
                 case "/v1/convergence" ->
                         asked.text("change") == null
                                 ? inquire(asked, "convergence")
                                 : inquire(asked, "convergence", "change");
-                case "/v1/explain" -> inquire(asked, "explain", "from", "to");
+                case "/v1/explain" ->
+                        asked.text("within") == null
+                                ? inquire(asked, "explain", "from", "to")
+                                : inquire(asked, "explain", "from", "to", "within");
                 case "/v1/service" ->
                         asked.text("from") == null
                                 ? inquire(asked, "service", "name")

@@ -35,6 +35,7 @@ class AuditApiTest {
                     Map.entry("from", "edge1"),
                     Map.entry("to", "edge2"),
                     Map.entry("count", "5"),
+                    Map.entry("within", "60"),
                     Map.entry("type", "A"),
                     Map.entry("change", "5e1f0c3a"));
 

@@ -5,6 +5,9 @@ package io.selvedge.host;
 import io.selvedge.command.FabricApi;
 import io.selvedge.command.Shown;
 import io.selvedge.command.Table;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
 import picocli.CommandLine.Command;
 
 /** {@code selvedge explain}: all links between two nodes' pods. */
@@ -22,19 +25,45 @@ public final class ExplainCommand extends PairCommand {
 
     @Override
     String text(Shown answer) {
+        return news(new Shown(Map.of()), answer);
+    }
+
+    @Override
+    String news(Shown first, Shown last) {
+        var said = new HashSet<String>();
+        first.objects("ways")
+                .forEach(way -> way.objects("links").forEach(link -> said.add(gist(way, link))));
         var text = new StringBuilder();
-        for (var way : answer.objects("ways")) {
-            text.append(text.isEmpty() ? "" : "\n").append(title(way)).append('\n');
+        for (var way : last.objects("ways")) {
+            var links =
+                    way.objects("links").stream()
+                            .filter(link -> !said.contains(gist(way, link)))
+                            .toList();
             var problem = way.text("problem");
-            text.append(problem.isEmpty() ? links(way) : "! " + problem + "\n");
+            if (!links.isEmpty() || !problem.isEmpty()) {
+                text.append(text.isEmpty() ? "" : "\n").append(title(way)).append('\n');
+                text.append(links.isEmpty() ? "" : table(links));
+                text.append(problem.isEmpty() ? "" : "! " + problem + "\n");
+            }
         }
         return text.toString();
     }
 
-    private static String links(Shown way) {
+    /** Without its words, in which seconds go by. */
+    private static String gist(Shown way, Shown link) {
+        return String.join(
+                "|",
+                title(way),
+                link.text("link"),
+                link.text("state"),
+                link.list("records"),
+                link.text("fix"));
+    }
+
+    private static String table(List<Shown> links) {
         var table = new Table("LINK", "STATE", "WHY", "RECORDS");
         var fixes = new StringBuilder();
-        for (var link : way.objects("links")) {
+        for (var link : links) {
             table.row(
                     link.text("link"), link.text("state"), link.text("says"), link.list("records"));
             var fix = link.text("fix");

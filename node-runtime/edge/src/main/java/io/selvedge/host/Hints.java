@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -32,12 +33,13 @@ final class Hints extends StringWriter {
 
     private final Writer to;
     private final Map<String, String> whom;
-    private final Function<String, CommandLine> commands;
+    private final Function<List<String>, Set<String>> options;
 
-    private Hints(Writer to, Map<String, String> whom, Function<String, CommandLine> commands) {
+    private Hints(
+            Writer to, Map<String, String> whom, Function<List<String>, Set<String>> options) {
         this.to = to;
         this.whom = whom;
-        this.commands = commands;
+        this.options = options;
     }
 
     /**
@@ -64,19 +66,20 @@ final class Hints extends StringWriter {
         }
         if (!whom.isEmpty()) {
             var root = call.commandSpec().commandLine();
-            root.setErr(completing(root.getErr(), whom, commands));
+            root.setErr(completing(root.getErr(), whom, words -> options(words, commands)));
             if (!document) {
-                root.setOut(completing(root.getOut(), whom, commands));
+                root.setOut(completing(root.getOut(), whom, words -> options(words, commands)));
             }
         }
     }
 
     /**
      * @param whom values by the names of their options
+     * @param options those that a command has, by its words
      */
     static PrintWriter completing(
-            PrintWriter to, Map<String, String> whom, Function<String, CommandLine> commands) {
-        return whom.isEmpty() ? to : new PrintWriter(new Hints(to, whom, commands), true);
+            PrintWriter to, Map<String, String> whom, Function<List<String>, Set<String>> options) {
+        return whom.isEmpty() ? to : new PrintWriter(new Hints(to, whom, options), true);
     }
 
     @Override
@@ -93,23 +96,27 @@ final class Hints extends StringWriter {
         }
     }
 
-    private String complete(String command) {
-        var words = List.of(command.split(" "));
+    static Set<String> options(List<String> words, Function<String, CommandLine> commands) {
         var line = commands.apply(words.get(1));
         for (var word : words) {
             line = Objects.requireNonNullElse(line.getSubcommands().get(word), line);
         }
-        var options = new StringBuilder();
+        return line.getCommandSpec().optionsMap().keySet();
+    }
+
+    private String complete(String command) {
+        var words = List.of(command.split(" "));
+        var known = options.apply(words);
+        var added = new StringBuilder();
         for (var option : whom.entrySet()) {
-            if (line.getCommandSpec().findOption(option.getKey()) != null
-                    && !words.contains(option.getKey())) {
-                options.append(' ').append(option.getKey()).append(' ').append(option.getValue());
+            if (known.contains(option.getKey()) && !words.contains(option.getKey())) {
+                added.append(' ').append(option.getKey()).append(' ').append(option.getValue());
             }
         }
         // What follows "--" is another program's.
         int end = (command + " ").indexOf(" -- ");
         return new StringBuilder(command)
-                .insert(end < 0 ? command.length() : end, options)
+                .insert(end < 0 ? command.length() : end, added)
                 .toString();
     }
 }

@@ -6,6 +6,7 @@ import io.selvedge.command.ExitCode;
 import io.selvedge.command.FabricApi;
 import io.selvedge.command.OutputOption;
 import io.selvedge.command.Shown;
+import io.selvedge.command.WaitOption;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.LinkedHashMap;
@@ -33,6 +34,7 @@ abstract class PairCommand implements Callable<Integer> {
     private String to = "";
 
     @Mixin private OutputOption output = new OutputOption();
+    @Mixin private WaitOption patience = new WaitOption();
 
     PairCommand(FabricApi api) {
         this.api = api;
@@ -40,6 +42,9 @@ abstract class PairCommand implements Callable<Integer> {
 
     /** What people are shown, in lines that end. */
     abstract String text(Shown answer);
+
+    /** The same of what a later answer adds; empty for nothing. */
+    abstract String news(Shown first, Shown last);
 
     @Override
     public Integer call() throws IOException {
@@ -51,6 +56,7 @@ abstract class PairCommand implements Callable<Integer> {
         from = question.nodes().getFirst();
         to = question.nodes().getLast();
         output = OutputOption.of(question.json());
+        patience = WaitOption.of(question.hurried());
         return this::print;
     }
 
@@ -58,9 +64,19 @@ abstract class PairCommand implements Callable<Integer> {
         var ends = new LinkedHashMap<String, String>();
         ends.put("from", from);
         ends.put("to", to);
-        var answer = new Shown(api.ask("explain", ends));
-        output.print(out, () -> text(named(answer)), answer::fields);
-        return code(answer);
+        var first =
+                output.isJson() && patience.waits()
+                        ? new Shown(api.ask("explain", ends))
+                        : WaitOption.glance(api, "explain", ends);
+        output.print(out, () -> text(named(first)), first::fields);
+        if (output.isJson() || !patience.goesOn(out, first)) {
+            return code(first);
+        }
+        var last = new Shown(api.ask("explain", ends));
+        var news = news(named(first), named(last));
+        out.print(news.isEmpty() ? "that has changed nothing\n" : news);
+        out.flush();
+        return code(last);
     }
 
     /** Where an end is silent nobody knows that all is well. */
@@ -68,9 +84,12 @@ abstract class PairCommand implements Callable<Integer> {
         if (answer.object("broken") != null) {
             return ExitCode.FAILED;
         }
-        return answer.objects("ways").stream().allMatch(way -> way.text("problem").isEmpty())
-                ? ExitCode.DONE
-                : ExitCode.UNREACHABLE;
+        return isWhole(answer) ? ExitCode.DONE : ExitCode.UNREACHABLE;
+    }
+
+    static boolean isWhole(Shown answer) {
+        return answer.texts("awaited").isEmpty()
+                && answer.objects("ways").stream().allMatch(way -> way.text("problem").isEmpty());
     }
 
     /** The same with both nodes by their names, wherever records tell of subjects. */

@@ -4,6 +4,7 @@ package io.selvedge.host;
 
 import io.selvedge.command.ExitCode;
 import io.selvedge.command.Failure;
+import io.selvedge.command.WaitOption;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.InvalidPathException;
@@ -12,6 +13,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -26,11 +28,27 @@ import picocli.CommandLine;
  * @param whom values of the options that say who is asked, in the order of {@link #WHOM}
  */
 public record PlainQuestion(
-        String command, List<String> nodes, Map<String, String> whom, boolean json) {
+        String command,
+        List<String> nodes,
+        Map<String, String> whom,
+        boolean json,
+        boolean hurried) {
     private static final Map<String, Integer> NODES =
             Map.of("status", 0, "explain", 2, "why-not", 2);
     private static final List<String> WHOM = List.of("--lab", "--config", "--socket");
     private static final Set<String> FORMATS = Set.of("text", "json");
+
+    /** Which of these the commands take that answers mostly name; picocli knows of the others. */
+    private static final Map<String, Set<String>> HINTED =
+            Map.of(
+                    "doctor",
+                    Set.copyOf(WHOM),
+                    "get",
+                    Set.of("--lab", "--config"),
+                    "apply",
+                    Set.of("--lab", "--config"),
+                    "nodes",
+                    Set.of("--lab", "--config"));
 
     /** What the command of a question does. */
     @FunctionalInterface
@@ -46,9 +64,12 @@ public record PlainQuestion(
         }
         var nodes = new ArrayList<String>();
         var options = new LinkedHashMap<String, String>();
+        boolean hurried = false;
         for (int i = 1; i < args.length; i++) {
             if (isWord(args[i])) {
                 nodes.add(args[i]);
+            } else if (args[i].equals(WaitOption.NAME) && !hurried) {
+                hurried = true;
             } else if (i + 1 == args.length
                     || !isWord(args[i + 1])
                     || options.put(args[i], args[++i]) != null) {
@@ -68,7 +89,8 @@ public record PlainQuestion(
                         args[0],
                         List.copyOf(nodes),
                         Collections.unmodifiableMap(whom),
-                        format.equals("json"))
+                        format.equals("json"),
+                        hurried)
                 : null;
     }
 
@@ -97,10 +119,14 @@ public record PlainQuestion(
             PrintWriter out,
             PrintWriter err,
             Function<String, CommandLine> commands) {
+        Function<List<String>, Set<String>> options =
+                words ->
+                        Objects.requireNonNullElseGet(
+                                HINTED.get(words.get(1)), () -> Hints.options(words, commands));
         try {
-            return answer.print(json ? out : Hints.completing(out, whom, commands)).code();
+            return answer.print(json ? out : Hints.completing(out, whom, options)).code();
         } catch (IOException | RuntimeException failed) {
-            return Failure.print(failed, Hints.completing(err, whom, commands));
+            return Failure.print(failed, Hints.completing(err, whom, options));
         }
     }
 }

@@ -24,20 +24,25 @@ public final class WhyNotCommand extends PairCommand {
     }
 
     @Override
+    String news(Shown first, Shown last) {
+        return text(last).equals(text(first)) ? "" : text(last);
+    }
+
+    @Override
     String text(Shown answer) {
         var text = new StringBuilder();
         var broken = answer.object("broken");
         if (broken == null) {
-            long silent =
-                    answer.objects("ways").stream()
-                            .filter(way -> !way.text("problem").isEmpty())
-                            .count();
+
             var both = title(answer).replace(" to ", " and ");
             text.append(
-                    silent == 0
+                    isWhole(answer)
                             ? "no link between %s is seen broken; probes do not meet rules for single pods or ports\n"
                                     .formatted(both)
-                            : "nobody can say yet what is wrong between %s\n".formatted(both));
+                            : (answer.texts("awaited").isEmpty()
+                                            ? "nobody can say yet what is wrong between %s\n"
+                                            : "nothing that is known so far parts %s\n")
+                                    .formatted(both));
         } else {
             var link = broken.text("link");
             text.append(

@@ -98,6 +98,19 @@ record Explained(String from, String to, List<Reached> links, @Nullable String p
                         : link);
     }
 
+    /** While an echo is on its way, probes of before are no yes. */
+    Explained unconfirmed() {
+        return with(link ->
+                link.link() == Link.PROBES && link.state() == State.HOLDS
+                        ? new Reached(
+                                Link.PROBES,
+                                State.UNKNOWN,
+                                "an echo has yet to come back; before: " + link.says(),
+                                link.records(),
+                                "")
+                        : link);
+    }
+
     boolean lacksTunnel() {
         return links.stream().anyMatch(link -> link.link() == Link.PATH && isBroken(link));
     }

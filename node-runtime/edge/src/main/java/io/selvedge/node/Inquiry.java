@@ -2,11 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.node;
 
+import static io.selvedge.node.PairAccounts.WAY;
+
 import com.fasterxml.jackson.jr.ob.JSON;
-import io.selvedge.explain.Apart;
-import io.selvedge.explain.Circumstances;
 import io.selvedge.explain.Explainer;
-import io.selvedge.explain.Explanation.Reached;
 import io.selvedge.explain.Revision;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
@@ -15,7 +14,6 @@ import io.selvedge.model.Subject;
 import io.selvedge.node.status.StatusBoard;
 import io.selvedge.node.status.StatusBoard.Decided;
 import io.selvedge.paths.PeerPath;
-import io.selvedge.plan.Connectors;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -28,7 +26,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -39,18 +36,17 @@ import org.jspecify.annotations.Nullable;
  * seconds at most.
  */
 final class Inquiry {
-    private static final String WAY = "way";
+
     private static final String CHECK = "check";
     private static final String LANDED = "landed";
 
     static final String ECHO = "echo";
-    private static final Duration GLANCE = Duration.ofMillis(100);
 
     private final StatusBoard board;
     private final OtherNodes others;
     private final Pings pings;
     private final ChangeLog changes;
-    private final Meant meant;
+    private final PairAccounts pairs;
     private final Supplier<List<String>> problems;
     private final Viewpoints viewpoints;
 
@@ -66,12 +62,13 @@ final class Inquiry {
             Function<String, Optional<String>> absent,
             Supplier<List<String>> problems) {
         this.problems = problems;
-        this.meant = new Meant(absent);
+        var meant = new Meant(absent);
         this.board = board;
         this.changes = changes;
         this.others = new OtherNodes(board, others);
         this.viewpoints = new Viewpoints(board, this.others, meant);
         this.pings = new Pings(this.others, pods, meant);
+        this.pairs = new PairAccounts(board, this.others, pings, meant);
     }
 
     /** The way to other nodes: what they {@link #tell}. */
@@ -109,8 +106,10 @@ final class Inquiry {
         try {
             var body =
                     switch (shape(words)) {
-                        case "explain 2" -> explain(decided(), words.get(1), words.get(2));
-                        case "checks 0" -> checks(decided());
+                        case "explain 2", "explain 3" ->
+                                pairs.explain(
+                                        decided(), words.get(1), words.get(2), glance(words, 3));
+                        case "checks 0", "checks 1" -> checks(decided(), glance(words, 1));
                         case "convergence 0" -> convergence(decided(), null);
                         case "convergence 1" -> convergence(decided(), words.get(1));
                         case "service 1" -> viewpoints.service(decided(), words.get(1), null);
@@ -156,7 +155,7 @@ final class Inquiry {
             case WAY + " 1" ->
                     words.get(1).equals(self.toString())
                             ? ""
-                            : json(own(decided, words.get(1)).fields());
+                            : json(pairs.own(decided, words.get(1)).fields());
             case CHECK + " 1" ->
                     json(Checked.own(name(decided, self), board, decided, words.get(1)).fields());
             case LANDED + " 0" -> json(Landed.own(board).fields(System.nanoTime()));
@@ -184,107 +183,21 @@ final class Inquiry {
                                 Duration.ofSeconds(4));
     }
 
+    private static Glance glance(List<String> words, int at) {
+        return at < words.size() ? Glance.within(words.get(at)) : Glance.patient();
+    }
+
     /** A question's first word, and how many parameters follow. */
     private static String shape(List<String> words) {
         return words.getFirst() + " " + (words.size() - 1);
     }
 
-    /** By {@code explain.schema.json}. */
-    private Map<String, @Nullable Object> explain(Decided decided, String from, String to) {
-        var one = meant.node(decided, from);
-        var other = meant.node(decided, to);
-        if (one.equals(other)) {
-            throw new Problem(
-                    400, "%s and %s are one node: its pods need no tunnel".formatted(from, to));
-        }
-        var there = way(decided, one, other).toCompletableFuture();
-        var back = way(decided, other, one).toCompletableFuture();
-        var looked = pings.look(decided, one, other);
-        var told = List.of(there.join(), back.join());
-        // Where there is no tunnel nobody waits for packets that get lost.
-        var passes =
-                (told.stream().anyMatch(Explained::lacksTunnel)
-                                ? looked.completeOnTimeout(
-                                        Optional.empty(), GLANCE.toMillis(), TimeUnit.MILLISECONDS)
-                                : looked)
-                        .join();
-        var apart =
-                isCloud(decided, decided.plan().self())
-                        ? Apart.of(decided.view(), one, other)
-                        : Optional.<Reached>empty();
-        var ways = Explained.now(Explained.knowing(told, apart), passes);
-        if (passes.orElse(false)) {
-            ways =
-                    List.of(
-                            toPod(decided, ways.getFirst(), one, to),
-                            toPod(decided, ways.getLast(), other, from));
-        }
-        var body = new LinkedHashMap<String, @Nullable Object>();
-        body.put("from", name(decided, one));
-        body.put("to", name(decided, other));
-        body.put("subjects", List.of(one.toString(), other.toString()));
-        body.put("broken", Explained.broken(ways));
-        body.put("ways", ways.stream().map(Explained::fields).toList());
-        return body;
-    }
-
-    /** A pod that somebody names may be silent where the one that answers probes is not. */
-    private Explained toPod(Decided decided, Explained way, Subject from, String named) {
-        var pod = Explainer.address(named);
-        return pod == null
-                        || decided.view().nodeAt(pod) != null
-                        || pings.answers(decided, from, pod).orElse(true)
-                ? way
-                : way.without(pod);
-    }
-
-    private CompletionStage<Explained> way(Decided decided, Subject from, Subject to) {
-        var self = decided.plan().self();
-        if (from.equals(self)) {
-            return CompletableFuture.completedStage(own(decided, to.toString()));
-        }
-        var begin = name(decided, from);
-        var end = name(decided, to);
-        var far = grant(decided, to);
-        // An edge knows the cloud's other nodes as what lies behind its connector.
-        var asked =
-                grant(decided, from).isEdge()
-                                && !far.isEdge()
-                                && !far.isConnector()
-                                && isCloud(decided, self)
-                        ? Connectors.leadingTo(from, decided.view()).stream().findFirst().orElse(to)
-                        : to;
-        Function<String, Explained> silent =
-                why -> new Explained(begin, end, List.of(), begin + " " + why);
-        return !to.equals(self) && !isCloud(decided, self)
-                ? CompletableFuture.completedStage(
-                        silent.apply("tells this to cloud nodes alone: ask on one"))
-                : others.ask(
-                        decided,
-                        from,
-                        WAY + " " + asked,
-                        told -> Explained.of(begin, end, told),
-                        silent);
-    }
-
-    private Explained own(Decided decided, String to) {
-        var now =
-                new Circumstances(
-                        decided.view(),
-                        decided.plan(),
-                        board.paths().peers(),
-                        board.tunnels().health(),
-                        board.faults().standing(),
-                        System.nanoTime() / 1_000_000);
-        return Explained.of(Explainer.explain(now, to));
-    }
-
     /** By {@code checks.schema.json}. */
-    private Map<String, @Nullable Object> checks(Decided decided) {
+    private Map<String, @Nullable Object> checks(Decided decided, Glance glance) {
         var body = new LinkedHashMap<String, @Nullable Object>();
         body.put(
                 "nodes",
-                others.each(decided, node -> check(decided, node)).stream()
+                others.each(decided, glance, node -> check(decided, node)).stream()
                         .sorted(Comparator.comparing(Checked::node))
                         .map(Checked::fields)
                         .toList());
@@ -297,6 +210,7 @@ final class Inquiry {
         }
         body.put("communities", communities);
         body.put("problems", problems.get());
+        body.put("awaited", glance.awaited());
         return body;
     }
 
@@ -308,6 +222,7 @@ final class Inquiry {
         var nodes =
                 others.each(
                         decided,
+                        Glance.patient(),
                         node ->
                                 check(decided, node)
                                         .thenCombine(

@@ -10,6 +10,7 @@ import io.selvedge.paths.Health;
 import io.selvedge.paths.PeerPath;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -24,8 +25,12 @@ record OtherNodes(StatusBoard board, Others way) {
     /** Nodes that are asked side by side. */
     private static final int WINDOW = 64;
 
-    /** Waits for what is asked about all nodes; an edge has none to tell of but itself. */
-    <T> List<T> each(Decided decided, Function<Subject, CompletionStage<T>> question) {
+    /**
+     * Waits for what is asked about all nodes, and gives what came; an edge has none to tell of but
+     * itself.
+     */
+    <T> List<T> each(
+            Decided decided, Glance glance, Function<Subject, CompletionStage<T>> question) {
         var self = decided.plan().self();
         var all =
                 Inquiry.isCloud(decided, self)
@@ -33,13 +38,31 @@ record OtherNodes(StatusBoard board, Others way) {
                         : List.of(self);
         // Who is silent holds one place for as long as that takes, and nobody else up.
         var places = new Semaphore(WINDOW);
-        var answers = new ArrayList<CompletableFuture<T>>();
+        var answers = new LinkedHashMap<Subject, CompletionStage<T>>();
         for (var node : all) {
-            places.acquireUninterruptibly();
-            var answer = question.apply(node).toCompletableFuture();
-            answers.add(answer.whenComplete((_, _) -> places.release()));
+            if (node.equals(self) || lacksTunnel(decided, node)) {
+                answers.put(node, question.apply(node));
+            } else if (glance.acquire(places)) {
+                answers.put(node, question.apply(node).whenComplete((_, _) -> places.release()));
+            } else {
+                answers.put(node, new CompletableFuture<>());
+            }
         }
-        return answers.stream().map(CompletableFuture::join).toList();
+        var came = new ArrayList<T>();
+        answers.forEach((node, answer) ->
+                glance.await(Inquiry.name(decided, node), answer).ifPresent(came::add));
+        return came;
+    }
+
+    /**
+     * Paths lag behind a plan with many new peers; each that is asked in vain is dialled for long.
+     */
+    private boolean lacksTunnel(Decided decided, Subject node) {
+        var paths = board.paths().peers();
+        var path = paths.get(Inquiry.name(decided, node));
+        return path == null
+                ? !paths.isEmpty() && decided.plan().peers().containsKey(node)
+                : path.state() != PeerPath.State.UP;
     }
 
     /**
@@ -54,12 +77,7 @@ record OtherNodes(StatusBoard board, Others way) {
             Function<Told, T> answer,
             Function<String, T> silent) {
         var grant = Inquiry.grant(decided, node);
-        var path = board.paths().peers().get(grant.name());
-        // Paths lag behind a plan with many new peers; each that is asked in vain is dialled for
-        // long.
-        if (path == null
-                ? !board.paths().peers().isEmpty() && decided.plan().peers().containsKey(node)
-                : path.state() != PeerPath.State.UP) {
+        if (lacksTunnel(decided, node)) {
             return CompletableFuture.completedStage(
                     silent.apply("cannot be asked: no tunnel leads there from here"));
         }

@@ -10,21 +10,38 @@ import io.selvedge.model.Subject;
 import io.selvedge.node.Inquiry.Problem;
 import io.selvedge.node.status.StatusBoard.Decided;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** Has the pods of one node ask those of another, by whichever node can. Thread-safe. */
-record Pings(OtherNodes others, Inquiry.Pods pods, Meant meant) {
+final class Pings {
     private static final String PROBLEM = "problem";
     private static final String MILLISECONDS = "milliseconds";
     private static final int COUNT_MAX = 20;
 
     /** The first answer tells, and one that got lost says nothing yet. */
     private static final List<String> LOOKS = List.of("1", "2");
+
+    private final OtherNodes others;
+    private final Inquiry.Pods pods;
+    private final Meant meant;
+
+    /** Who asks the same meanwhile waits for these: a node answers few questions at once. */
+    private final Map<Look, CompletableFuture<Optional<Boolean>>> looking = new HashMap<>();
+
+    private record Look(Subject from, IpAddress target) {}
+
+    Pings(OtherNodes others, Inquiry.Pods pods, Meant meant) {
+        this.others = others;
+        this.pods = pods;
+        this.meant = meant;
+    }
 
     /** By {@code ping.schema.json}. */
     Map<String, @Nullable Object> ping(Decided decided, String from, String to, String count) {
@@ -56,19 +73,26 @@ record Pings(OtherNodes others, Inquiry.Pods pods, Meant meant) {
 
     /** Whether packets pass between two nodes just now; empty when nobody can look. */
     CompletableFuture<Optional<Boolean>> look(Decided decided, Subject one, Subject other) {
-        return CompletableFuture.supplyAsync(
-                () -> pass(decided, one, other),
-                looking -> Thread.ofVirtual().name("look").start(looking));
-    }
 
-    private Optional<Boolean> pass(Decided decided, Subject one, Subject other) {
         var self = decided.plan().self();
         var from = other.equals(self) ? other : one;
-        return answers(decided, from, target(decided, from, from.equals(one) ? other : one));
+        return look(decided, from, target(decided, from, from.equals(one) ? other : one));
     }
 
     /** Whether a pod answers one of another node; empty when nobody can look. */
-    Optional<Boolean> answers(Decided decided, Subject from, IpAddress target) {
+    synchronized CompletableFuture<Optional<Boolean>> look(
+            Decided decided, Subject from, IpAddress target) {
+        looking.values().removeIf(CompletableFuture::isDone);
+        Executor apart = work -> Thread.ofVirtual().name("look").start(work);
+        return looking.computeIfAbsent(
+                        new Look(from, target),
+                        _ ->
+                                CompletableFuture.supplyAsync(
+                                        () -> answers(decided, from, target), apart))
+                .copy();
+    }
+
+    private Optional<Boolean> answers(Decided decided, Subject from, IpAddress target) {
         var self = decided.plan().self();
         if (!from.equals(self) && !Inquiry.isCloud(decided, self)) {
             return Optional.empty();

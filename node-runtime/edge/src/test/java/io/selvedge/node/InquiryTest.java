@@ -23,11 +23,13 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** Nodes that ask each other why packets pass, without a network. */
 class InquiryTest {
@@ -40,6 +42,8 @@ class InquiryTest {
     private final List<String> asked = new CopyOnWriteArrayList<>();
     private List<Double> echoes = List.of(1.5, -1.0);
     private final Set<String> silentPods = new TreeSet<>();
+    private final Set<IpAddress> frozen = ConcurrentHashMap.newKeySet();
+    private CompletableFuture<Boolean> echoEnds = CompletableFuture.completedFuture(true);
     private final ChangeLog changes = new ChangeLog(System::nanoTime);
     private final Inquiry cloud = node(0);
     private final Inquiry edge1 = node(1);
@@ -82,6 +86,45 @@ class InquiryTest {
         assertThat(JsonSchemas.violations("explain.schema.json", body.toString())).isEmpty();
         assertThat(body.at("/ways/0/links")).isNotEmpty();
         assertThat(body.at("/ways/1/problem").textValue()).startsWith("node2 does not answer");
+        assertThat(body.at("/ways/1/links")).as("what the records say").hasSize(2);
+    }
+
+    @Test
+    @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void r3_whoNeverAnswersHoldsNoGlanceUp() throws IOException {
+        frozen.add(fabric.address(1));
+        var checks = answer(cloud.answer(List.of("checks", "0"))).get("body");
+        assertThat(JsonSchemas.violations("checks.schema.json", checks.toString())).isEmpty();
+        assertThat(checks.findValuesAsText("node")).containsExactly("node0");
+        assertThat(checks.get("awaited")).hasSize(3);
+        assertThat(answer(cloud.answer(List.of("checks", "2000"))).at("/body/awaited"))
+                .hasToString("[\"node1\"]");
+
+        var body = answer(cloud.answer(List.of("explain", "node1", "node2", "1"))).get("body");
+        assertThat(JsonSchemas.violations("explain.schema.json", body.toString())).isEmpty();
+        assertThat(body.get("awaited")).hasToString("[\"an echo\",\"node1\"]");
+        assertThat(body.at("/ways/0/links").findValuesAsText("link"))
+                .containsExactly("grant", "community");
+        assertThat(body.at("/ways/0/problem").textValue()).isEqualTo("node1 has yet to answer");
+        assertThat(answer(cloud.answer(List.of("checks", "10000"))).get("status"))
+                .hasToString("400");
+    }
+
+    @Test
+    @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void r3_anEchoOnItsWayIsNoYes() throws IOException {
+        hold(1);
+        var question = List.of("explain", "node1", "node2");
+        assertThat(
+                        answer(cloud.answer(question))
+                                .at("/body/ways/0/links")
+                                .findValuesAsText("state"))
+                .endsWith("holds");
+        echoEnds = new CompletableFuture<>();
+        var body = answer(cloud.answer(List.of("explain", "node1", "node2", "1"))).get("body");
+        echoEnds.complete(true);
+        assertThat(body.get("awaited")).hasToString("[\"an echo\"]");
+        assertThat(body.at("/ways/0/links").findValuesAsText("state")).endsWith("unknown");
     }
 
     @Test
@@ -331,6 +374,9 @@ class InquiryTest {
                         board,
                         node == 0 ? changes : new ChangeLog(System::nanoTime),
                         (to, question, _) -> {
+                            if (frozen.contains(to)) {
+                                return new CompletableFuture<>();
+                            }
                             var asked = running.get(to);
                             var told =
                                     asked == null
@@ -341,6 +387,7 @@ class InquiryTest {
                                     : CompletableFuture.completedStage(told);
                         },
                         (source, to, count) -> {
+                            echoEnds.join();
                             asked.add(source + " " + to + " " + count);
                             return silentPods.contains(to.toString()) ? LOST : echoes;
                         },

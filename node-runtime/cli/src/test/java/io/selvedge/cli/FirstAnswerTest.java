@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.socket.LineServer;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** R3: what is known is on the screen before anybody waits for a node that is far or silent. */
+class FirstAnswerTest {
+    private static final String ANSWER =
+            """
+            {"status":200,"body":{"at":"2026-01-01T00:00:00Z","from":"a","to":"b","subjects":["x/a","x/b"],\
+            "nodes":[{"node":"b","name":"b","health":"carries"}],"awaited":[%s],\
+            "ways":[{"from":"a","to":"b","links":[{"link":"probes","state":"%s","says":"so"}]}]}}\
+            """;
+    private static final String WHOLE = ANSWER.formatted("", "holds");
+
+    @TempDir private Path folder;
+    private final StringWriter screen = new StringWriter();
+    private final List<String> screensWhileWaiting = new CopyOnWriteArrayList<>();
+    private String glanced = ANSWER.formatted("\"b\"", "unknown");
+
+    @ParameterizedTest
+    @CsvSource({
+        "status, awaited, carries",
+        "explain a b, unknown, holds",
+        "why-not a b, known so far, no link between"
+    })
+    void comesFirstAndTheRestFollows(String typed, String first, String then) throws IOException {
+        assertThat(run(typed)).isZero();
+        assertThat(screensWhileWaiting)
+                .singleElement()
+                .asString()
+                .contains(first, "waiting for b")
+                .doesNotContain(then);
+        assertThat(screen.toString()).contains(then);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"status, 0", "explain a b, 3", "why-not a b, 3", "why-not a b -o json, 3"})
+    void isAllForWhoDoesNotWaitAndNoYes(String typed, int code) throws IOException {
+        assertThat(run(typed + " --no-wait")).isEqualTo(code);
+        assertThat(screensWhileWaiting).isEmpty();
+        assertThat(screen.toString())
+                .contains(typed.endsWith("json") ? "awaited" : "not waited for: b");
+    }
+
+    @Test
+    void aProgramGetsOneWholeDocument() throws IOException {
+        assertThat(run("explain a b -o json")).isZero();
+        assertThat(screensWhileWaiting).containsExactly("");
+    }
+
+    @Test
+    void aNodeOfAFormerReleaseIsAskedAsBefore() throws IOException {
+        glanced = "{\"error\":\"unknown\"}";
+        assertThat(run("explain a b")).isZero();
+        assertThat(screen.toString()).contains("holds").doesNotContain("waiting");
+    }
+
+    private int run(String typed) throws IOException {
+        var socket = folder.resolve("node.sock");
+        var words = (typed + " --socket " + socket).split(" ");
+        try (var _ = LineServer.open(socket, LineServer.Answers.of(this::answer))) {
+            return Selvedge.commandLine(words).setOut(new PrintWriter(screen)).execute(words);
+        }
+    }
+
+    private String answer(String line) {
+        if (line.matches(".* \\d+")) {
+            return glanced;
+        }
+        if (!line.startsWith("GET")) {
+            screensWhileWaiting.add(screen.toString());
+        }
+        return WHOLE;
+    }
+}
