@@ -8,7 +8,8 @@ import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /** A connection over a Unix socket that waits for its other end so long, and no longer. */
 record Connection(SocketChannel channel, Duration patience) implements AutoCloseable {
@@ -20,14 +21,16 @@ record Connection(SocketChannel channel, Duration patience) implements AutoClose
 
     /** A channel has no timeouts of its own, but whoever waits on it is woken by its end. */
     <T> T within(Exchange<T> exchange) throws IOException {
-        var gaveUp = new AtomicBoolean();
-        var watch = Thread.ofVirtual().name("patience").start(() -> wait(gaveUp));
+        var watch = new CompletableFuture<Boolean>();
+        var _ =
+                watch.orTimeout(patience.toNanos(), TimeUnit.NANOSECONDS)
+                        .exceptionally(_ -> giveUp());
         try {
             return exchange.run();
         } catch (IOException ended) {
-            throw gaveUp.get() ? tooSlow(ended) : ended;
+            throw watch.isCompletedExceptionally() ? tooSlow(ended) : ended;
         } finally {
-            watch.interrupt();
+            watch.complete(true);
         }
     }
 
@@ -60,16 +63,13 @@ record Connection(SocketChannel channel, Duration patience) implements AutoClose
         channel.close();
     }
 
-    private void wait(AtomicBoolean gaveUp) {
+    private boolean giveUp() {
         try {
-            Thread.sleep(patience);
-            gaveUp.set(true);
             channel.close();
-        } catch (InterruptedException _) {
-            // what was waited for is there
         } catch (IOException _) {
             // it is closed all the same
         }
+        return false;
     }
 
     private IOException tooSlow(IOException ended) {

@@ -12,6 +12,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -95,6 +96,16 @@ public record Fabric(String authority, List<Cidr> guarded, SortedMap<String, Mem
                             Map.of("authority", authority, "guarded", cidrs, "members", members)));
         } catch (IOException full) {
             throw new LabException("cannot write " + file + ": " + full, full);
+        }
+    }
+
+    /** For who asks a lab and waits: reads no more. Empty where {@link #read} would fail. */
+    static Optional<String> authorityIn(Path file) {
+        try {
+            return Optional.of(
+                    String.valueOf(JSON.std.mapFrom(Files.readString(file)).get("authority")));
+        } catch (IOException unreadable) {
+            return Optional.empty();
         }
     }
 

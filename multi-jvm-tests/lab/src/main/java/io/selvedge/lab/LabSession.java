@@ -110,7 +110,8 @@ public final class LabSession {
     /** The socket of the node that publishes in a lab. */
     public static Path authoritySocket(String lab) {
         var paths = new LabPaths(lab);
-        return paths.socket(Lab.fabric(paths).authority());
+        return paths.socket(
+                Fabric.authorityIn(paths.fabric()).orElseGet(() -> Lab.fabric(paths).authority()));
     }
 
     /** The socket of any node; empty where the lab has none of this name. */

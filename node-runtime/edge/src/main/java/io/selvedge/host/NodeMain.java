@@ -164,14 +164,11 @@ public final class NodeMain extends CommandGroup {
         };
     }
 
-    /**
-     * The first socket and virtual thread take long: so they begin while the question finds its
-     * node.
-     */
+    /** The first socket takes long: so it begins while the question finds its node. */
     private static void prepareToAsk() {
         try {
             SocketChannel.open(StandardProtocolFamily.UNIX).close();
-            Thread.startVirtualThread(() -> {});
+
         } catch (IOException unprepared) { // The command meets the same, and says it.
         }
     }
