@@ -33,6 +33,10 @@ final class StatusCommand extends MomentCommand {
     private static final int SERVICES_MAX = 30;
 
     private static final int PATIENCE_SECONDS = 5;
+
+    /** Less than that: one node that is silent for longer must not cost the answers of all. */
+    private static final Map<String, String> WITHIN = Map.of("within", "4500");
+
     private static final Shown NOTHING = new Shown(Map.of());
     private static final String UNWELL =
             "! not every node says that all its tunnels carry; see why: selvedge doctor\n";
@@ -76,7 +80,7 @@ final class StatusCommand extends MomentCommand {
         try {
             return atOnce
                     ? WaitOption.glance(api, "checks", none)
-                    : new Shown(api.ask("checks", none));
+                    : new Shown(api.ask("checks", new LinkedHashMap<>(WITHIN)));
         } catch (IOException | CommandException nobody) {
             return NOTHING;
         }
@@ -85,6 +89,18 @@ final class StatusCommand extends MomentCommand {
     private static Map<String, Shown> byName(Shown checks) {
         var health = new HashMap<String, Shown>();
         checks.objects("nodes").forEach(node -> health.put(node.text("node"), node));
+        checks.texts("awaited")
+                .forEach(name ->
+                        health.put(
+                                name,
+                                new Shown(
+                                        Map.of(
+                                                "node",
+                                                name,
+                                                "health",
+                                                "unknown",
+                                                "problem",
+                                                name + " has not answered"))));
         return health;
     }
 
@@ -141,6 +157,7 @@ final class StatusCommand extends MomentCommand {
         // While nodes still answer.
         var others = Stream.of(tunnels, communities, services).map(Table::filled).toList();
         var health = byName(asked.join());
+        asked.join().texts("awaited").forEach(health::remove);
         var tables =
                 Stream.concat(Stream.of(nodes(status, health).filled()), others.stream())
                         .filter(table -> !table.isEmpty())

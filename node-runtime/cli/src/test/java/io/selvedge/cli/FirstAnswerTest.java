@@ -29,6 +29,7 @@ class FirstAnswerTest {
     @TempDir private Path folder;
     private final StringWriter screen = new StringWriter();
     private final List<String> screensWhileWaiting = new CopyOnWriteArrayList<>();
+    private String later = WHOLE;
     private String glanced = ANSWER.formatted("\"b\"", "unknown");
 
     @ParameterizedTest
@@ -57,6 +58,16 @@ class FirstAnswerTest {
     }
 
     @Test
+    void whoStaysSilentCostsNoOthersAnswer() throws IOException {
+        glanced = ANSWER.formatted("\"b\",\"c\"", "unknown");
+        later = ANSWER.formatted("\"c\"", "holds");
+        assertThat(run("status")).isZero();
+        assertThat(screen.toString())
+                .containsPattern("b +carries")
+                .contains("c has not answered", "! not every node");
+    }
+
+    @Test
     void aProgramGetsOneWholeDocument() throws IOException {
         assertThat(run("explain a b -o json")).isZero();
         assertThat(screensWhileWaiting).containsExactly("");
@@ -78,12 +89,12 @@ class FirstAnswerTest {
     }
 
     private String answer(String line) {
-        if (line.matches(".* \\d+")) {
+        if (line.endsWith(" 50")) {
             return glanced;
         }
         if (!line.startsWith("GET")) {
             screensWhileWaiting.add(screen.toString());
         }
-        return WHOLE;
+        return later;
     }
 }
