@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.pki.RecordKeys;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -35,12 +34,7 @@ class DoorTest {
     }
 
     private static List<byte[]> kept(Door door) throws IOException {
-        var inputs = new ArrayList<byte[]>();
-        try (var files = Files.list(Fuzzing.folder(Fuzzing.KEPT, door))) {
-            for (var file : files.sorted().toList()) {
-                inputs.add(Files.readAllBytes(file));
-            }
-        }
+        var inputs = new ArrayList<>(Fuzzing.kept(door));
         if (door == Door.RECORD_KEY) {
             // The tree keeps no key, not even one that opens nothing.
             inputs.add(RecordKeys.generate(new SecureRandom()).toPem().getBytes(UTF_8));

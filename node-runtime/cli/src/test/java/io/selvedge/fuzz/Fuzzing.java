@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
  * [SECONDS [DOOR]]}, so many seconds for each; ends with 1 when a door broke.
  */
 public final class Fuzzing {
-    static final Path KEPT = Path.of("src/test/resources/io/selvedge/fuzz");
+    private static final Path KEPT = Path.of("src/test/resources/io/selvedge/fuzz");
     private static final Path FOUND = Path.of("target/fuzz");
 
     private static Door door = Door.RECORD;
@@ -34,9 +34,19 @@ public final class Fuzzing {
         door.take(input);
     }
 
-    /** The folder of a door, among those kept or found. */
-    static Path folder(Path all, Door door) {
-        return all.resolve(door.name().toLowerCase(Locale.ROOT));
+    /** The inputs that are kept for a door. */
+    static List<byte[]> kept(Door door) throws IOException {
+        var inputs = new ArrayList<byte[]>();
+        try (var files = Files.list(folder(door))) {
+            for (var file : files.sorted().toList()) {
+                inputs.add(Files.readAllBytes(file));
+            }
+        }
+        return inputs;
+    }
+
+    private static Path folder(Door door) {
+        return KEPT.resolve(door.name().toLowerCase(Locale.ROOT));
     }
 
     public static void main(String[] arguments) throws IOException, InterruptedException {
@@ -44,7 +54,7 @@ public final class Fuzzing {
         var broken = new ArrayList<Door>();
         for (var each : Door.values()) {
             if (wanted.matcher(each.name()).matches()
-                    && jazzer(each, arguments[0], 0).inheritIO().start().waitFor() != 0) {
+                    && jazzer(each, arguments[0]).inheritIO().start().waitFor() != 0) {
                 broken.add(each);
             }
         }
@@ -52,9 +62,15 @@ public final class Fuzzing {
         System.exit(broken.isEmpty() ? 0 : 1);
     }
 
-    /** Ends with 0 when the door held; a seed of 0 is a new one each time. */
-    static ProcessBuilder jazzer(Door door, String seconds, int seed) throws IOException {
-        var found = Files.createDirectories(folder(FOUND, door));
+    private static ProcessBuilder jazzer(Door door, String seconds) throws IOException {
+        return jazzer(Fuzzing.class, door.name(), folder(door), seconds, 0);
+    }
+
+    /** Ends with 0 when the target held; a seed of 0 is a new one each time. */
+    static ProcessBuilder jazzer(
+            Class<?> target, String name, Path corpus, String seconds, int seed)
+            throws IOException {
+        var found = Files.createDirectories(FOUND.resolve(name.toLowerCase(Locale.ROOT)));
         var command =
                 List.of(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -68,8 +84,8 @@ public final class Fuzzing {
                         "-cp",
                         System.getProperty("java.class.path"),
                         "com.code_intelligence.jazzer.Jazzer",
-                        "--target_class=" + Fuzzing.class.getName(),
-                        "--target_args=" + door,
+                        "--target_class=" + target.getName(),
+                        "--target_args=" + name,
                         "--instrumentation_includes=io.selvedge.**",
                         "--reproducer_path=" + FOUND,
                         "-artifact_prefix=" + found + "-",
@@ -77,7 +93,7 @@ public final class Fuzzing {
                         "-print_final_stats=1",
                         "-seed=" + seed,
                         found.toString(),
-                        folder(KEPT, door).toString());
+                        corpus.toString());
         return new ProcessBuilder(command);
     }
 }

@@ -7,23 +7,29 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.file.BoundedFile;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
-/** Some seconds of Jazzer at every door, always from one seed. */
+/** Two minutes of Jazzer, shared among all doors, always from one seed. */
 class FuzzingIT {
-    @ParameterizedTest
-    @EnumSource(Door.class)
-    void nothingThatLeadsToNewCodeBreaksIt(Door door, @TempDir Path folder) throws Exception {
+    private static final int NEW_INPUTS_MIN = 50;
+
+    @Test
+    void nothingThatLeadsToNewCodeBreaksADoor(@TempDir Path folder) throws Exception {
         var log = folder.resolve("log");
         var jazzer =
-                Fuzzing.jazzer(door, "3", 1)
+                Fuzzing.jazzer(
+                                AllDoors.class,
+                                "all",
+                                AllDoors.corpus(folder.resolve("kept")),
+                                "120",
+                                1)
                         .redirectErrorStream(true)
                         .redirectOutput(log.toFile())
                         .start();
         try {
-            assertThat(jazzer.waitFor(2, TimeUnit.MINUTES)).isTrue();
+            assertThat(jazzer.waitFor(10, TimeUnit.MINUTES)).isTrue();
         } finally {
             jazzer.destroyForcibly();
         }
@@ -31,5 +37,12 @@ class FuzzingIT {
         var said = BoundedFile.ending(log, 16_000);
         assertThat(jazzer.exitValue()).as(said).isZero();
         assertThat(said).as("it saw our code").containsPattern("DONE +cov: [1-9]");
+        for (var door : Door.values()) {
+            var tried = Pattern.compile("tried " + door + " (\\d+)").matcher(said);
+            assertThat(tried.find()).as(said).isTrue();
+            assertThat(Integer.parseInt(tried.group(1)) - Fuzzing.kept(door).size())
+                    .as("new inputs at %s", door)
+                    .isGreaterThanOrEqualTo(NEW_INPUTS_MIN);
+        }
     }
 }
