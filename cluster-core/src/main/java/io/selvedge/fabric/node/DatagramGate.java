@@ -79,7 +79,7 @@ final class DatagramGate {
             if (!grant.payload().recordKey().equals(datagram.sender())) {
                 return new TurnedAway(Refusal.WRONG_KEY, "not signed with the key of its grant");
             }
-            boolean paced = isHub(view) && Tier.of(grant.payload()).isPaced();
+            boolean paced = isHub(view, self) && Tier.of(grant.payload()).isPaced();
             if (!rates.take(from, bytes.size(), now) || (paced && !paces.take(from, 0, now))) {
                 return new TurnedAway(Refusal.RATE, "its sender sends too much");
             }
@@ -96,34 +96,34 @@ final class DatagramGate {
         }
     }
 
-    /** What it let in of a node went beyond some rate: a hub hears less of that one. */
+    /** What it let in of a node went beyond some rate: a hub hears less of one that is to blame. */
     void fine(View view, Subject node, GossipMessage message, Predicate<SignedRecord> isLeftOut) {
-        var grant = view.grant(node);
         List<Bytes> pushed =
                 message instanceof GossipMessage.Push(var records) ? records : List.of();
-        // A connector has much to compare, and passes on also what has no known writer here yet.
-        boolean hub = grant != null && grant.payload().isHub();
-        boolean blamed =
-                hub
-                        ? pushed.stream()
-                                .anyMatch(each ->
-                                        is(
-                                                each,
-                                                isLeftOut.and(record ->
-                                                        node.equals(writer(view, record)))))
-                        : pushed.isEmpty()
-                                || !pushed.stream()
-                                        .allMatch(each ->
-                                                is(each, record -> isPassedOn(view, node, record)));
-        if (blamed) {
+        if (isHub(view, node)
+                ? writesTooFast(view, node, pushed, isLeftOut)
+                : !onlyPassesOn(view, node, pushed)) {
             paces.fine(node, FINE);
         }
     }
 
+    /**
+     * A hub's only fault: it has much to compare, and passes on what has no known writer here yet.
+     */
+    private static boolean writesTooFast(
+            View view, Subject hub, List<Bytes> pushed, Predicate<SignedRecord> isLeftOut) {
+        var ownLeftOut = isLeftOut.and(record -> hub.equals(writer(view, record)));
+        return pushed.stream().anyMatch(each -> is(each, ownLeftOut));
+    }
+
     /** Who passes another node's record on is not to blame for how fast that one writes. */
-    private static boolean isPassedOn(View view, Subject by, SignedRecord record) {
-        var writer = writer(view, record);
-        return writer != null && !writer.equals(by);
+    private static boolean onlyPassesOn(View view, Subject node, List<Bytes> pushed) {
+        Predicate<SignedRecord> ofAnother =
+                record -> {
+                    var writer = writer(view, record);
+                    return writer != null && !writer.equals(node);
+                };
+        return !pushed.isEmpty() && pushed.stream().allMatch(each -> is(each, ofAnother));
     }
 
     private static @Nullable Subject writer(View view, SignedRecord record) {
@@ -138,8 +138,8 @@ final class DatagramGate {
         }
     }
 
-    private boolean isHub(View view) {
-        var own = view.grant(self);
-        return own != null && own.payload().isHub();
+    private static boolean isHub(View view, Subject node) {
+        var grant = view.grant(node);
+        return grant != null && grant.payload().isHub();
     }
 }

@@ -61,7 +61,8 @@ final class StatusCommand extends MomentCommand {
         asked = checks(true);
         var code = super.print(out);
         if (patience.goesOn(out, asked.join())) {
-            out.print(latecomers(asked.join().texts("awaited"), byName(checks(false).join())));
+            out.print(
+                    latecomers(asked.join().texts("awaited"), withTheSilent(checks(false).join())));
             out.flush();
         }
         return code;
@@ -86,9 +87,14 @@ final class StatusCommand extends MomentCommand {
         }
     }
 
-    private static Map<String, Shown> byName(Shown checks) {
+    private static Map<String, Shown> answered(Shown checks) {
         var health = new HashMap<String, Shown>();
         checks.objects("nodes").forEach(node -> health.put(node.text("node"), node));
+        return health;
+    }
+
+    private static Map<String, Shown> withTheSilent(Shown checks) {
+        var health = answered(checks);
         checks.texts("awaited")
                 .forEach(name ->
                         health.put(
@@ -156,8 +162,7 @@ final class StatusCommand extends MomentCommand {
 
         // While nodes still answer.
         var others = Stream.of(tunnels, communities, services).map(Table::filled).toList();
-        var health = byName(asked.join());
-        asked.join().texts("awaited").forEach(health::remove);
+        var health = answered(asked.join());
         var tables =
                 Stream.concat(Stream.of(nodes(status, health).filled()), others.stream())
                         .filter(table -> !table.isEmpty())
