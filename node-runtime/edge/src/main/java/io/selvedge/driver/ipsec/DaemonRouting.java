@@ -7,7 +7,10 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.Association;
 import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -31,12 +34,22 @@ public final class DaemonRouting {
 
     private static final Pattern DESTINATION = Pattern.compile("([\\p{XDigit}.:]+)(/\\d+)? ");
 
+    /**
+     * Before each look that follows the first: a program may fail, a listing may lack a child, and
+     * the daemon does not say whether it has laid a route.
+     */
+    private static final List<Duration> PAUSES =
+            List.of(Duration.ofSeconds(3), Duration.ofSeconds(6));
+
     private final CharonSettings settings;
     private final Commands host;
     private final Consumer<String> healed;
 
     /** At first, for nobody listened while no node ran. */
     private final AtomicBoolean doubted = new AtomicBoolean(true);
+
+    private final Deque<Duration> pauses = new ArrayDeque<>();
+    private long lookedAt;
 
     DaemonRouting(CharonSettings settings, Consumer<String> healed) {
         this.settings = settings;
@@ -48,7 +61,10 @@ public final class DaemonRouting {
         return settings.table();
     }
 
-    /** Something may have gone: it is looked at when the daemon next lists its associations. */
+    /**
+     * Something may have gone: it is looked at when the daemon next lists its associations, and
+     * twice later.
+     */
     public void doubt() {
         doubted.set(true);
     }
@@ -59,8 +75,8 @@ public final class DaemonRouting {
     }
 
     /** If in doubt, puts back what is missing, and does nothing else; blocks. */
-    void keep(List<Association> listed, Supplier<Esp> esp) {
-        if (!doubted.getAndSet(false)) {
+    synchronized void keep(List<Association> listed, Supplier<Esp> esp) {
+        if (!takeLook(System.nanoTime())) {
             return;
         }
         var routed = new HashSet<Cidr>();
@@ -78,6 +94,19 @@ public final class DaemonRouting {
         } catch (IOException cannot) {
             LOG.warn("the IKE daemon's routes are not put back: {}", cannot.getMessage());
         }
+    }
+
+    private boolean takeLook(long now) {
+        if (doubted.getAndSet(false)) {
+            pauses.clear();
+            pauses.addAll(PAUSES);
+        } else if (pauses.isEmpty() || now - lookedAt < pauses.getFirst().toNanos()) {
+            return false;
+        } else {
+            pauses.removeFirst();
+        }
+        lookedAt = now;
+        return true;
     }
 
     /**

@@ -4,9 +4,11 @@ package io.selvedge.driver.ipsec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.selvedge.driver.Commands;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
@@ -43,6 +45,21 @@ class UserspaceIpsecIT extends CharonContract {
                     .hasMessageContaining("esp4 and esp6, or write auto");
             assertThat(kernel.process()).as("the daemon that carries").isNotNull();
         }
+    }
+
+    @Test
+    void p8_lostRoutesComeBackThoughTheFirstLookWasInVain() throws IOException {
+        connect();
+        leftNamespace.ip("route", "flush", "table", "220");
+        leftCharon.routing().doubt();
+        leftCharon.routing().keep(List.of(), this::esp);
+
+        await().atMost(Duration.ofSeconds(30))
+                .untilAsserted(() -> {
+                    assertThat(left().associations()).isNotEmpty();
+                    assertThat(leftNamespace.exec("", "ip", "route", "show", "table", "220"))
+                            .contains("10.50.2.0/24");
+                });
     }
 
     @Test
