@@ -51,6 +51,7 @@ public record ControlPlaneCommands(
                 "--enable-admission-plugins=NodeRestriction",
                 "--anonymous-auth=false",
                 "--allow-privileged=true",
+                "--feature-gates=RelaxedServiceNameValidation=true", // as from 1.36 on
                 "--kubelet-preferred-address-types=InternalIP",
                 "--audit-policy-file=" + ClusterFolder.AUDIT_POLICY,
                 "--audit-log-path=" + AUDIT_LOG,
