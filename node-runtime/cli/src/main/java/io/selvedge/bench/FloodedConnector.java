@@ -62,12 +62,20 @@ record FloodedConnector(
         var connector = NetworkProcesses.of(lab.netns("cloud1"));
         double usual = changes(lab).getFirst();
         Await.pass(SETTLING);
+        var rest = DoubleStream.generate(() -> spent(connector)).limit(5).summaryStatistics();
         // The least of several: a JVM that has just started still compiles.
-        double idle = DoubleStream.generate(() -> spent(connector)).limit(5).min().orElseThrow();
-        if (minute) {
-            return firstMinute(lab, connector, idle);
-        }
+        double idle = rest.getMin();
         var figures = new ArrayList<Figure>();
+        figures.add(
+                new Figure(
+                        "noise",
+                        "more in the dearest %d s without a flood".formatted(WATCHED.toSeconds()),
+                        Unit.MILLISECONDS,
+                        rest.getMax() - idle));
+        if (minute) {
+            figures.addAll(firstMinute(lab, connector, idle));
+            return figures;
+        }
         var delays = new ArrayList<Double>();
         // In two rounds, or what the authority does after a change would count as the flood's.
         figures.add(
