@@ -41,6 +41,27 @@ class TargetProperties {
         assertThat(api.get(question).body().get("problem").textValue()).contains("ask less");
     }
 
+    /** The trail of this test takes any year; a database does not. */
+    @Property
+    void aTimeThatNoJournalHoldsIsRefused(@ForAll("farTimes") String target) {
+        var answer = api.get(target);
+
+        assertThat(answer.status()).isEqualTo(Answer.WRONG);
+        assertThat(answer.body().get("problem").textValue()).contains("a year from 1970 to 9999");
+    }
+
+    @Provide
+    Arbitrary<String> farTimes() {
+        var question =
+                Arbitraries.of(
+                        "/v1/history?name=edge1&since=",
+                        "/v1/history?name=edge1&until=",
+                        "/v1/status?at=",
+                        "/v1/topology?at=");
+        var time = Arbitraries.of("1969-12-31T23:59:59Z", "%2B10000-01-01T00:00:00Z");
+        return Combinators.combine(question, time).as(String::concat);
+    }
+
     @Provide
     Arbitrary<String> targets() {
         var path =
