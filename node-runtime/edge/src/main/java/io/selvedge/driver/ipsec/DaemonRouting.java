@@ -51,6 +51,9 @@ public final class DaemonRouting {
     private final Deque<Duration> pauses = new ArrayDeque<>();
     private long lookedAt;
 
+    /** The routes of which the daemon was reminded at the last look. */
+    private Set<Cidr> awaited = Set.of();
+
     DaemonRouting(CharonSettings settings, Consumer<String> healed) {
         this.settings = settings;
         this.host = new Commands(settings.launcher());
@@ -129,7 +132,7 @@ public final class DaemonRouting {
         }
     }
 
-    /** Returns what was missing, in words. */
+    /** Returns what was missing and is seen to be back, in words. */
     private List<String> restore(Set<Cidr> routed) throws IOException {
         var table = Integer.toString(settings.table());
         var priority = Integer.toString(settings.tablePriority());
@@ -148,9 +151,18 @@ public final class DaemonRouting {
                 missing.removeAll(routes(family, table));
             }
         }
+        long back =
+                awaited.stream().filter(to -> routed.contains(to) && !missing.contains(to)).count();
+        if (back > 0) {
+            lost.add("%d of its routes in table %s".formatted(back, table));
+        }
+        awaited = missing;
         if (!missing.isEmpty()) {
+            LOG.warn(
+                    "the IKE daemon lacks {} of its routes in table {}, and is asked to lay them again",
+                    missing.size(),
+                    table);
             remind();
-            lost.add("%d of its routes in table %s".formatted(missing.size(), table));
         }
         return lost;
     }

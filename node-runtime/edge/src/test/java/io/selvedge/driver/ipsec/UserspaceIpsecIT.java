@@ -9,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 import io.selvedge.driver.Commands;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
@@ -60,6 +61,27 @@ class UserspaceIpsecIT extends CharonContract {
                     assertThat(leftNamespace.exec("", "ip", "route", "show", "table", "220"))
                             .contains("10.50.2.0/24");
                 });
+    }
+
+    @Test
+    void p8_routesAreSaidToBeBackOnceAndOnlyWhenTheyAre() throws IOException {
+        connect();
+        var said = new ArrayList<String>();
+        var routing = new DaemonRouting(settings("left", leftNamespace), said::add);
+        var listed = left().associations();
+        leftNamespace.ip("route", "flush", "table", "220");
+
+        routing.keep(listed, this::esp);
+        assertThat(said).as("while the daemon is only asked").isEmpty();
+        await().atMost(Duration.ofSeconds(30))
+                .until(() -> {
+                    routing.keep(listed, this::esp);
+                    return !said.isEmpty();
+                });
+        routing.doubt();
+        routing.keep(listed, this::esp);
+
+        assertThat(said).singleElement().asString().endsWith("routes in table 220; put back");
     }
 
     @Test
