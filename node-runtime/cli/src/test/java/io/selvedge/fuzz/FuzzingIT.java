@@ -17,7 +17,7 @@ class FuzzingIT {
 
     @Test
     void nothingThatLeadsToNewCodeBreaksADoor(@TempDir Path folder) throws Exception {
-        var log = folder.resolve("log");
+        var log = Path.of("target", "fuzzing.log");
         var jazzer =
                 Fuzzing.jazzer(
                                 AllDoors.class,
