@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Cut;
+import io.selvedge.lab.NodeAnswer;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -22,6 +23,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
@@ -57,6 +59,16 @@ class AuditIT {
         fabric.awaitCalm();
     }
 
+    /** Lest one failure be that of all that follow. */
+    @BeforeEach
+    void mend() {
+        fabric.lab().healAll();
+        var cloud = fabric.lab().process("cloud1");
+        if (cloud.pid().isEmpty()) {
+            cloud.start();
+        }
+    }
+
     @AfterAll
     static void down() {
         fabric.close();
@@ -83,10 +95,10 @@ class AuditIT {
     void whatHappenedWithoutTheAuthorityIsToldWhenItIsBack() {
         fabric.lab().process("cloud1").kill();
         var gone = Instant.now();
-        long waited = outbox("edge1", "depth");
+        long before = made("edge1");
         fabric.lab().cut(Cut.of("edge1", "edge4"));
         assertThat(Await.until(SOON, () -> fabric.path("edge1", "edge4").equals("relay"))).isTrue();
-        assertThat(Await.until(SOON, () -> outbox("edge1", "depth") > waited)).isTrue();
+        assertThat(Await.until(SOON, () -> made("edge1") > before)).isTrue();
         fabric.lab().healAll();
         assertThat(Await.until(LATER, () -> fabric.path("edge1", "edge4").equals("direct")))
                 .isTrue();
@@ -308,8 +320,18 @@ class AuditIT {
         return outbox(edge, "depth") == 0 && reportsOf(edge) == outbox(edge, "acknowledged");
     }
 
+    /** Reports so far. Their depth alone may yet fall: a status is older than the last answer. */
+    private static long made(String node) {
+        var status = fabric.status(node);
+        return outbox(status, "acknowledged") + outbox(status, "depth");
+    }
+
     private static long outbox(String node, String field) {
-        return fabric.status(node).document().get("outbox") instanceof Map<?, ?> outbox
+        return outbox(fabric.status(node), field);
+    }
+
+    private static long outbox(NodeAnswer status, String field) {
+        return status.document().get("outbox") instanceof Map<?, ?> outbox
                         && outbox.get(field) instanceof Number number
                 ? number.longValue()
                 : -1;
