@@ -15,14 +15,14 @@ final class FloodCommand extends BenchmarkCommand {
     @Option(
             names = "--rate",
             paramLabel = "N",
-            description = "Datagrams a second (default: ${DEFAULT-VALUE}).")
+            description = "Messages a second (default: ${DEFAULT-VALUE}).")
     private int rate = 6_000;
 
     @Option(
             names = "--first",
             paramLabel = "KIND",
             description =
-                    "What the flood begins with: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE}).")
+                    "What the flood begins with: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE}). The last three are of the cluster plane, and follow each other alone.")
     private Flooder.Kind first = Flooder.Kind.PUSH;
 
     @Option(names = "--hub", description = "A second connector floods, and no edge.")

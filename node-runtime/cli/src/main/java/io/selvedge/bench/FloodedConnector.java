@@ -29,7 +29,8 @@ import java.util.stream.DoubleStream;
  * A lab's connector while a {@link Flooder} runs on another node: what all its processes spend
  * more, and how much later an edge hears of a change.
  *
- * @param first the kind that meets a connector which has slowed nothing yet
+ * @param first the kind that meets a connector which has slowed nothing yet; those of its plane
+ *     follow
  * @param minute whether that goes on for a minute, and no other follows
  */
 record FloodedConnector(
@@ -61,6 +62,9 @@ record FloodedConnector(
     private List<Figure> measure(Lab lab) throws IOException {
         var connector = NetworkProcesses.of(lab.netns("cloud1"));
         double usual = changes(lab).getFirst();
+        if (first.isOfClusterPlane()) {
+            lab.process(hostile).kill();
+        }
         Await.pass(SETTLING);
         var rest = DoubleStream.generate(() -> spent(connector)).limit(5).summaryStatistics();
         // The least of several: a JVM that has just started still compiles.
@@ -84,7 +88,7 @@ record FloodedConnector(
                         "more in the first %d s: %s".formatted(WATCHED.toSeconds(), name(first)),
                         Unit.MILLISECONDS,
                         spent(lab, connector, first) - idle));
-        for (var kind : Flooder.Kind.values()) {
+        for (var kind : first.siblings()) {
             figures.add(
                     new Figure(
                             name(kind),
@@ -92,12 +96,12 @@ record FloodedConnector(
                             Unit.MILLISECONDS,
                             spent(lab, connector, kind) - idle));
         }
-        for (var kind : Flooder.Kind.values()) {
+        for (var kind : first.siblings()) {
             var flooder = flood(lab, kind);
             try {
                 delays.addAll(changes(lab));
             } finally {
-                flooder.destroyForcibly();
+                end(flooder);
             }
         }
 
@@ -131,7 +135,7 @@ record FloodedConnector(
                             Unit.MILLISECONDS,
                             more.getMax()));
         } finally {
-            flooder.destroyForcibly();
+            end(flooder);
         }
     }
 
@@ -141,7 +145,7 @@ record FloodedConnector(
         try {
             return spent(connector);
         } finally {
-            flooder.destroyForcibly();
+            end(flooder);
         }
     }
 
@@ -166,6 +170,13 @@ record FloodedConnector(
             throw new IOException("the flooder has ended");
         }
         return flooder;
+    }
+
+    private static void end(Process flooder) {
+        if (!flooder.isAlive()) {
+            throw new LabException("the flooder has ended before its time");
+        }
+        flooder.destroyForcibly().onExit().join();
     }
 
     private static double spent(NetworkProcesses node) {

@@ -45,7 +45,7 @@ final class Flooder {
     private static final int REPORTS = 32;
     private static final Scope FABRIC = new Scope.Fabric();
 
-    /** All that a connector reads. */
+    /** Every datagram that a connector reads, and then some of what its cluster plane does. */
     enum Kind {
         SUMMARY,
         AGREED,
@@ -57,17 +57,52 @@ final class Flooder {
         PULL,
         DETOUR,
         BATCH,
-        HELLO
+        HELLO,
+        HANDSHAKE,
+        QUESTION,
+        JOIN;
+
+        boolean isOfClusterPlane() {
+            return compareTo(HANDSHAKE) >= 0;
+        }
+
+        /** Those of its plane, itself among them. */
+        List<Kind> siblings() {
+            return Stream.of(values())
+                    .filter(each -> each.isOfClusterPlane() == isOfClusterPlane())
+                    .toList();
+        }
+    }
+
+    /** Sends one message. */
+    @FunctionalInterface
+    interface Sender {
+        void send(long number) throws IOException;
     }
 
     private Flooder() {}
 
     /** Takes the node's settings, a kind, and how many a second; prints a line when it begins. */
     public static void main(String[] arguments) throws IOException {
+
         var settings = NodeSettings.load(Path.of(arguments[0]));
         var self = Identity.load(settings.enrolment());
         var kind = Kind.valueOf(arguments[1]);
         long pause = TimeUnit.SECONDS.toNanos(1) / Integer.parseInt(arguments[2]);
+        var sender =
+                kind.isOfClusterPlane()
+                        ? new ClusterFlooder(settings, self.grant(), connector(self)).of(kind)
+                        : datagrams(settings, self, kind);
+        System.out.println(kind);
+        long start = System.nanoTime();
+        for (long sent = 0; !Thread.interrupted(); sent++) {
+            LockSupport.parkNanos(start + sent * pause - System.nanoTime());
+            sender.send(sent);
+        }
+    }
+
+    private static Sender datagrams(NodeSettings settings, Identity self, Kind kind)
+            throws IOException {
         var all =
                 IntStream.rangeClosed(1, DIFFERENT)
                         .mapToObj(i -> datagram(self, kind, i).toArray())
@@ -78,14 +113,8 @@ final class Flooder {
                         kind == Kind.BATCH || kind == Kind.HELLO
                                 ? settings.gatewayPort()
                                 : settings.controlPort());
-        try (var socket = DatagramChannel.open().bind(at(self.grant(), 0))) {
-            System.out.println(kind);
-            long start = System.nanoTime();
-            for (long sent = 0; socket.isOpen(); sent++) {
-                LockSupport.parkNanos(start + sent * pause - System.nanoTime());
-                socket.send(ByteBuffer.wrap(all.get((int) (sent % DIFFERENT))), to);
-            }
-        }
+        var socket = DatagramChannel.open().bind(at(self.grant(), 0));
+        return number -> socket.send(ByteBuffer.wrap(all.get((int) (number % DIFFERENT))), to);
     }
 
     private static Bytes datagram(Identity self, Kind kind, int number) {
@@ -128,6 +157,8 @@ final class Flooder {
             case DETOUR -> gossip.apply(new GossipMessage.Detour());
             case BATCH -> report.apply(batch(number));
             case HELLO -> report.apply(new ReportMessage.Hello(number, 0));
+            case HANDSHAKE, QUESTION, JOIN ->
+                    throw new IllegalArgumentException(kind + " is no datagram");
         };
     }
 

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.bench;
+
+import akka.actor.ActorSystem;
+import akka.actor.Address;
+import akka.actor.Props;
+import akka.cluster.Cluster;
+import akka.cluster.InternalClusterAction;
+import akka.cluster.JoinConfigCompatChecker$;
+import akka.pattern.Patterns;
+import com.typesafe.config.ConfigFactory;
+import io.selvedge.lab.Await;
+import io.selvedge.membership.ClusterConfig;
+import io.selvedge.membership.ClusterPlane;
+import io.selvedge.membership.ClusterSettings;
+import io.selvedge.membership.Tenant;
+import io.selvedge.membership.TlsContexts;
+import io.selvedge.membership.TlsStores;
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.node.settings.NodeSettings;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.SocketTimeoutException;
+import java.time.Duration;
+import javax.net.ssl.SSLSocket;
+import scala.jdk.javaapi.CollectionConverters;
+
+/** A {@link Flooder} on the cluster plane, in the place of its node's JVM. */
+record ClusterFlooder(NodeSettings settings, NodeGrant self, NodeGrant connector) {
+    /** One that every node may ask. */
+    private static final String QUESTION = "flight";
+
+    private static final int PATIENCE_MILLIS = 200;
+
+    Flooder.Sender of(Flooder.Kind kind) throws IOException {
+        var stores = TlsStores.in(settings.enrolment());
+        if (kind == Flooder.Kind.HANDSHAKE) {
+            return handshakes(stores);
+        }
+        var config =
+                ClusterConfig.render(
+                        ClusterSettings.of(self, settings.clusterPort(), stores), Tenant.NONE);
+        var system =
+                ActorSystem.create(
+                        ClusterPlane.SYSTEM,
+                        ConfigFactory.parseString("akka { loglevel = OFF, stdout-loglevel = OFF }")
+                                .withFallback(config));
+        var there =
+                new Address(
+                        "akka",
+                        ClusterPlane.SYSTEM,
+                        connector.fabricAddress().toString(),
+                        settings.clusterPort());
+        var to =
+                system.actorSelection(
+                        there
+                                + (kind == Flooder.Kind.JOIN
+                                        ? "/system/cluster/core/daemon"
+                                        : "/user/answers"));
+        Object message = kind == Flooder.Kind.JOIN ? join(system) : QUESTION;
+        if (!Await.until(
+                Duration.ofMinutes(1),
+                () ->
+                        Patterns.ask(to, message, Duration.ofSeconds(1))
+                                .handle((_, silent) -> silent == null)
+                                .toCompletableFuture()
+                                .join())) {
+            throw new IOException(connector.name() + " does not answer a " + kind);
+        }
+        var deaf = system.actorOf(Props.empty());
+        return _ -> to.tell(message, deaf);
+    }
+
+    /** As Akka's own. */
+    private static Object join(ActorSystem system) {
+        var cluster = Cluster.get(system);
+        var all = system.settings().config();
+        var keys =
+                JoinConfigCompatChecker$.MODULE$
+                        .load(cluster.system(), cluster.settings())
+                        .requiredKeys();
+        var compared = all.withOnlyPath("akka.version");
+        for (var key : CollectionConverters.asJava(keys)) {
+            compared = compared.withFallback(all.withOnlyPath(key));
+        }
+        return new InternalClusterAction.InitJoin(compared);
+    }
+
+    private Flooder.Sender handshakes(TlsStores stores) throws IOException {
+        var sockets = TlsContexts.of(stores).getSocketFactory();
+        var to =
+                new InetSocketAddress(
+                        connector.fabricAddress().toInetAddress(), settings.clusterPort());
+        return _ -> {
+            try (var socket = (SSLSocket) sockets.createSocket()) {
+                socket.setSoTimeout(PATIENCE_MILLIS);
+                socket.connect(to, PATIENCE_MILLIS);
+                socket.startHandshake();
+                socket.getSession().invalidate();
+            } catch (SocketTimeoutException limited) {
+                // The next may pass.
+            }
+        };
+    }
+}
