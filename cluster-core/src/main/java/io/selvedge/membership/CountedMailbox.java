@@ -44,6 +44,9 @@ public final class CountedMailbox
 
         @Override
         public void enqueue(ActorRef receiver, Envelope message) {
+            if (all.isTooSoon(message)) {
+                return;
+            }
             if (size.get() >= Mailboxes.CAPACITY) {
                 all.refuse(receiver.path().toStringWithoutAddress(), !overflowed.getAndSet(true));
                 return;

@@ -5,6 +5,8 @@ package io.selvedge.membership;
 import akka.actor.BootstrapSetup;
 import akka.actor.setup.ActorSystemSetup;
 import akka.actor.setup.Setup;
+import akka.cluster.InternalClusterAction;
+import akka.dispatch.Envelope;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.util.Map;
@@ -22,6 +24,7 @@ public final class Mailboxes extends Setup {
 
     private final LongAdder waiting = new LongAdder();
     private final LongAdder shed = new LongAdder();
+    private final JoinPace joins = new JoinPace();
     private final Consumer<String> full;
 
     /**
@@ -53,6 +56,11 @@ public final class Mailboxes extends Setup {
     /** Messages that found no room. */
     public long shed() {
         return shed.sum();
+    }
+
+    boolean isTooSoon(Envelope envelope) {
+        return envelope.message() instanceof InternalClusterAction.InitJoin
+                && !joins.allows(envelope.sender().path().address(), System.nanoTime());
     }
 
     void count(int more) {

@@ -3,6 +3,7 @@
 package io.selvedge.plan;
 
 import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
 import java.util.Collections;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -12,7 +13,8 @@ import java.util.stream.Collectors;
 public sealed interface FilterResource extends Resource {
 
     /**
-     * The chains and rules, which change only with a version or a setting.
+     * The chains and rules, which change only with a version, a setting, or the holders of the
+     * authority.
      *
      * @param tunnelDevices where decrypted packets come from and packets to encrypt go to
      * @param localDevices where own pods and own addresses live: own device, CNI bridge
@@ -24,6 +26,8 @@ public sealed interface FilterResource extends Resource {
      * @param oneWay whether answers to what it relays may go by another connector
      * @param within holds all that is protected, so that other packets are soon let pass; empty
      *     where that is not known
+     * @param unpaced on a hub, the fabric addresses whose TCP keeps no pace: its own, and those
+     *     that hold the authority; empty on other nodes, which pace nobody
      */
     record Skeleton(
             SortedSet<String> tunnelDevices,
@@ -33,9 +37,11 @@ public sealed interface FilterResource extends Resource {
             int clusterPort,
             int apiPort,
             boolean oneWay,
-            SortedSet<Cidr> within)
+            SortedSet<Cidr> within,
+            SortedSet<IpAddress> unpaced)
             implements FilterResource {
         public Skeleton {
+            unpaced = Collections.unmodifiableSortedSet(new TreeSet<>(unpaced));
             within = Collections.unmodifiableSortedSet(new TreeSet<>(within));
             tunnelDevices = Collections.unmodifiableSortedSet(new TreeSet<>(tunnelDevices));
             localDevices = Collections.unmodifiableSortedSet(new TreeSet<>(localDevices));
@@ -52,7 +58,8 @@ public sealed interface FilterResource extends Resource {
                                     clusterPort,
                                     apiPort)
                     + (oneWay ? " one-way" : "")
-                    + within.stream().map(prefix -> " " + prefix).collect(Collectors.joining());
+                    + within.stream().map(prefix -> " " + prefix).collect(Collectors.joining())
+                    + (unpaced.isEmpty() ? "" : " unpaced " + unpaced);
         }
     }
 

@@ -29,6 +29,7 @@ record NodeBaseline(
     static NodeBaseline of(
             Believed<FabricSettings> settings,
             @Nullable Believed<NodeGrant> own,
+            SortedSet<IpAddress> unpaced,
             NodeDefaults machine) {
         var ip = new ArrayList<Planned<IpResource>>();
         var filter = new ArrayList<Planned<FilterResource>>();
@@ -45,6 +46,7 @@ record NodeBaseline(
                 defaults,
                 connector,
                 beside ? new TreeSet<>() : prefixes(settings.payload()),
+                unpaced,
                 ip,
                 filter);
         if (beside) {
@@ -95,6 +97,7 @@ record NodeBaseline(
             NodeDefaults defaults,
             boolean connector,
             SortedSet<Cidr> within,
+            SortedSet<IpAddress> unpaced,
             List<Planned<IpResource>> ip,
             List<Planned<FilterResource>> filter) {
         var closed = failClosed(settings);
@@ -123,7 +126,8 @@ record NodeBaseline(
                                 defaults.clusterPort(),
                                 defaults.apiPort(),
                                 connector && says.hasStandby(),
-                                within),
+                                within,
+                                unpaced),
                         closed));
 
         if (defaults.serves(says.fabricCidr())) {

@@ -10,9 +10,13 @@ import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.PeerPlan.Daemon;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +30,8 @@ public final class StandingPlan {
     private final ViewDiff known = new ViewDiff();
     private final Peers peers;
     private final PrefixPairs pairs;
+    private final Map<Subject, IpAddress> authorities = new HashMap<>();
+    private SortedSet<IpAddress> unpaced = new TreeSet<>();
     private @Nullable Believed<FabricSettings> settings;
     private @Nullable Believed<NodeGrant> own;
     private @Nullable NodeBaseline ground;
@@ -71,10 +77,10 @@ public final class StandingPlan {
         var own = granted(view.grant(self));
         if (own == null || !defaults.serves(own.payload().fabricAddress().asCidr())) {
             forget();
-            return closed(NodeBaseline.of(settings, null, defaults));
+            return closed(NodeBaseline.of(settings, null, new TreeSet<>(), defaults));
         }
-        var ground = groundOf(settings, own);
         var changes = known.learn(view);
+        var ground = groundOf(settings, own, unpaced(own.payload(), changes));
         peers.update(view, settings, own, changes);
         pairs.update(
                 view,
@@ -143,13 +149,38 @@ public final class StandingPlan {
                 believed.record());
     }
 
-    private NodeBaseline groundOf(Believed<FabricSettings> settings, Believed<NodeGrant> own) {
+    private SortedSet<IpAddress> unpaced(NodeGrant own, ViewDiff.Changes changes) {
+        changes.grants()
+                .forEach((node, change) -> {
+                    var grant = change.after();
+                    if (grant != null && grant.payload().hasAuthority()) {
+                        authorities.put(node, grant.payload().fabricAddress());
+                    } else {
+                        authorities.remove(node);
+                    }
+                });
+        var all = new TreeSet<IpAddress>();
+        if (own.isHub()) {
+            all.add(own.fabricAddress());
+            all.addAll(authorities.values());
+        }
+        return all;
+    }
+
+    private NodeBaseline groundOf(
+            Believed<FabricSettings> settings,
+            Believed<NodeGrant> own,
+            SortedSet<IpAddress> unpaced) {
         var standing = ground;
-        if (standing == null || !settings.equals(this.settings) || !own.equals(this.own)) {
-            standing = NodeBaseline.of(settings, own, defaults);
+        if (standing == null
+                || !settings.equals(this.settings)
+                || !own.equals(this.own)
+                || !unpaced.equals(this.unpaced)) {
+            standing = NodeBaseline.of(settings, own, unpaced, defaults);
         }
         this.settings = settings;
         this.own = own;
+        this.unpaced = unpaced;
         ground = standing;
         return standing;
     }
@@ -216,6 +247,7 @@ public final class StandingPlan {
         known.forget();
         peers.forget();
         pairs.forget();
+        authorities.clear();
         settings = null;
         own = null;
         ground = null;

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
@@ -94,6 +95,30 @@ class StandingPlanProperties {
         assertThat(connector.next(after)).isEqualTo(Fabrics.plan(1, after));
         assertThat(edge.next(after).peers()).containsKey(Fabrics.subject(1));
         assertThat(edge.next(after)).isEqualTo(Fabrics.plan(3, after));
+    }
+
+    @Test
+    void i4_aHubPacesAllButThoseThatHoldTheAuthority() {
+        var hub = new StandingPlan(Fabrics.subject(0), Fabrics.DEFAULTS);
+        var standby = Fabrics.withConnector(2, fabric());
+        var two = new ArrayList<>(Fabrics.withRoles(1, List.of(Role.CLOUD), standby));
+
+        assertThat(unpaced(hub.next(Fabrics.view(standby)))).containsExactly(0);
+        assertThat(unpaced(hub.next(Fabrics.view(two)))).containsExactly(0, 1);
+        assertThat(unpaced(Fabrics.plan(2, Fabrics.view(two)))).containsExactly(0, 1, 2);
+        assertThat(unpaced(Fabrics.plan(3, Fabrics.view(two)))).as("an edge").isEmpty();
+        two.add(Fabrics.revocation(1));
+        assertThat(unpaced(hub.next(Fabrics.view(two)))).containsExactly(0);
+    }
+
+    private static List<Integer> unpaced(Plan plan) {
+        var skeleton =
+                (FilterResource.Skeleton)
+                        plan.filter().tailMap("skeleton").firstEntry().getValue().resource();
+        return IntStream.range(0, NODES)
+                .filter(node -> skeleton.unpaced().contains(Fabrics.fabricAddress(node)))
+                .boxed()
+                .toList();
     }
 
     private static Statement withNodeOneAsConnector(Statement said) {

@@ -104,8 +104,10 @@ final class NftRules {
                         "iifname != " + inside + " jump near",
                         "udp dport { %d, %d } jump floods"
                                 .formatted(skeleton.controlPort(), skeleton.gatewayPort()),
-                        "ct status dnat jump host",
-                        "jump judge"));
+                        "ct status dnat jump host"));
+        input.addAll(StreamLimit.SEGMENTS.rules(skeleton));
+        input.addAll(StreamLimit.OCTETS.rules(skeleton));
+        input.add("jump judge");
         chain(
                 "input",
                 "type filter hook input priority filter; policy accept;",
@@ -122,6 +124,7 @@ final class NftRules {
         output.add("ct status dnat jump host");
         families("IP saddr @servicesN IP daddr @ownN tcp flags rst accept", output);
         families("IP daddr @openN " + unprotected("saddr") + " accept", output);
+        output.addAll(StreamLimit.CONNECTIONS.rules(skeleton));
         output.add("jump judge");
         chain(
                 "output",

@@ -114,6 +114,15 @@ final class NftScript {
                             SenderLimit.SENDERS_MAX,
                             limit.forgottenSeconds()));
         }
+        for (var limit : StreamLimit.values()) {
+            text.append(
+                    set.formatted(
+                            limit.set(),
+                            family,
+                            key,
+                            SenderLimit.SENDERS_MAX,
+                            limit.forgottenSeconds()));
+        }
         text.append(set.formatted(SenderLimit.EXCEEDED, family, key, Strangers.COUNTED_MAX, 3_600));
     }
 

@@ -5,6 +5,7 @@ package io.selvedge.driver.nft;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.file.BoundedFile;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
 import io.selvedge.plan.FilterResource;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -36,7 +37,8 @@ public final class NftSeal {
                                     3,
                                     4,
                                     true,
-                                    new TreeSet<>(List.of(Cidr.parse("10.0.0.0/8")))),
+                                    new TreeSet<>(List.of(Cidr.parse("10.0.0.0/8"))),
+                                    new TreeSet<>(List.of(IpAddress.parse("10.0.0.1")))),
                             List.of()));
 
     /** More than its three lines have. */

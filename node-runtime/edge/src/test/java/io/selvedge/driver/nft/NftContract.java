@@ -4,6 +4,7 @@ package io.selvedge.driver.nft;
 
 import io.selvedge.driver.DriverContract;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
 import io.selvedge.plan.FilterResource;
 import java.util.List;
 import java.util.TreeSet;
@@ -26,6 +27,9 @@ abstract class NftContract extends DriverContract<FilterResource> {
                 true,
                 Stream.of("10.0.0.0/8", "100.71.0.0/16", "fd00::/8")
                         .map(Cidr::parse)
+                        .collect(Collectors.toCollection(TreeSet::new)),
+                Stream.of("100.71.0.11", "100.71.0.14", "fd71::11", "fd71::14")
+                        .map(IpAddress::parse)
                         .collect(Collectors.toCollection(TreeSet::new)));
     }
 

@@ -85,6 +85,7 @@ class NftScriptTest {
                         3,
                         4,
                         false,
+                        new TreeSet<>(),
                         new TreeSet<>());
         assertThatThrownBy(() -> NftScript.replaceTable(planned, List.of()))
                 .hasMessageContaining("is not a device name");

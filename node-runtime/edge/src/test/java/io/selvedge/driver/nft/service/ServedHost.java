@@ -105,6 +105,7 @@ final class ServedHost implements AutoCloseable {
                         2551,
                         0,
                         false,
+                        new TreeSet<>(),
                         new TreeSet<>()));
         all.add(new FilterResource.Services(Cidr.parse("10.100.0.0/24")));
         for (var family :

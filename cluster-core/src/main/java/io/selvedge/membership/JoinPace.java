@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.membership;
+
+import akka.actor.Address;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+
+/**
+ * How often a node may ask whether it can join. For each answer Akka walks all its settings, which
+ * costs as much as dozens of other messages; who gets none asks again. Thread-safe.
+ */
+final class JoinPace {
+    /** Less than any node pauses. */
+    static final Duration BETWEEN = Duration.ofMillis(600);
+
+    /** What has waited for a connection comes together. */
+    static final int AT_ONCE = 8;
+
+    private static final int NODES_MAX = 4_096;
+
+    /** By host, when all that it asked is paid for. */
+    private final LinkedHashMap<String, Long> paidAt = new LinkedHashMap<>();
+
+    synchronized boolean allows(Address node, long nanos) {
+        var host = node.getHost().orElse("");
+        long owed = Math.max(0, paidAt.getOrDefault(host, nanos) - nanos) + BETWEEN.toNanos();
+        if (owed > AT_ONCE * BETWEEN.toNanos()) {
+            return false;
+        }
+        paidAt.putLast(host, nanos + owed);
+        if (paidAt.size() > NODES_MAX) {
+            paidAt.pollFirstEntry();
+        }
+        return true;
+    }
+}

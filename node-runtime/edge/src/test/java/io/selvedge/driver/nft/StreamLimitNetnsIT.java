@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.nft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.node.testing.NetworkNamespace;
+import io.selvedge.plan.FilterResource;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** I4: the TCP that a hub takes of two edges, and of a node that holds the authority. */
+@ParameterizedClass
+@ValueSource(strings = {"100.71.0.", "fd71::"})
+@Timeout(60)
+class StreamLimitNetnsIT {
+    private static final int HUB = 11;
+    private static final int EDGE = 12;
+    private static final int OTHER = 13;
+    private static final int AUTHORITY = 14;
+
+    private final NetworkNamespace hub = NetworkNamespace.create("machine-s");
+    private final NetworkNamespace peers = NetworkNamespace.create("machine-s");
+    private final String fabric;
+    private final InetSocketAddress door;
+
+    StreamLimitNetnsIT(String fabric) {
+        this.fabric = fabric;
+        this.door = new InetSocketAddress(fabric + HUB, NftContract.SKELETON.clusterPort());
+    }
+
+    @BeforeEach
+    void build() {
+        NetworkNamespace.wire(hub, "ipsec0", peers, "ipsec0");
+        peers.exec("ip link set ipsec0 gso_max_segs 1"); // as out of a tunnel
+        var length = fabric.contains(":") ? "/64" : "/16";
+        for (int node = HUB; node <= AUTHORITY; node++) {
+            (node == HUB ? hub : peers)
+                    .exec("ip address add %s%d%s dev ipsec0 nodad".formatted(fabric, node, length));
+        }
+        var elements = Element.of(new FilterResource.Fabric(Cidr.parse(fabric + 0 + length)));
+        peers.exec("ping -c 1 -w 10 " + fabric + HUB);
+        hub.exec("nft -f -", NftScript.replaceTable(NftContract.SKELETON, elements.toList()));
+    }
+
+    @AfterEach
+    void delete() {
+        hub.close();
+        peers.close();
+    }
+
+    @Test
+    void onlyConnectionsThatAreAcceptedCount() throws IOException {
+        int burst = StreamLimit.CONNECTIONS.burst;
+        for (int i = 0; i < 2 * burst; i++) {
+            assertThatThrownBy(() -> connect(EDGE)).isInstanceOf(ConnectException.class);
+        }
+        try (var _ = listen()) {
+            connect(AUTHORITY, 3 * burst);
+            connect(EDGE, burst);
+            connect(OTHER, burst);
+            assertThat(hasDropped()).isFalse();
+
+            for (int i = 0; i < burst && !hasDropped(); i++) {
+                connect(EDGE, 2);
+            }
+            assertThat(hasDropped()).isTrue();
+        }
+    }
+
+    @Test
+    void muchComesLateAndWhole() throws IOException {
+        int burst = StreamLimit.OCTETS.burst;
+        try (var server = listen()) {
+            pass(server, AUTHORITY, 2 * burst / 1_000, 1_000);
+            pass(server, OTHER, burst / 1_000, 1_000);
+            assertThat(hasDropped()).isFalse();
+
+            pass(server, EDGE, 3 * burst / 2 / 4_000, 4_000);
+            assertThat(hasDropped()).isTrue();
+        }
+    }
+
+    @Test
+    void soDoesLittleThatComesOften() throws IOException {
+        int burst = StreamLimit.SEGMENTS.burst;
+        try (var server = listen()) {
+            pass(server, AUTHORITY, 2 * burst, 1);
+            pass(server, OTHER, burst / 2, 1);
+            assertThat(hasDropped()).isFalse();
+
+            pass(server, EDGE, 2 * burst, 1);
+            assertThat(hasDropped()).isTrue();
+        }
+    }
+
+    private void pass(ServerSocket server, int from, int times, int bytes) throws IOException {
+        try (var there = connect(from);
+                var here = server.accept()) {
+            for (int i = 0; i < times; i++) {
+                there.getOutputStream().write(new byte[bytes]);
+                assertThat(here.getInputStream().readNBytes(bytes)).hasSize(bytes);
+            }
+        }
+    }
+
+    private boolean hasDropped() {
+        return !hub.exec("nft list counter inet selvedge flood_dropped").contains("packets 0 ");
+    }
+
+    private ServerSocket listen() {
+        return hub.inside(() -> {
+            try {
+                return ServerSocketChannel.open().bind(door, 200).socket();
+            } catch (IOException failed) {
+                throw new UncheckedIOException(failed);
+            }
+        });
+    }
+
+    private void connect(int from, int times) throws IOException {
+        for (int i = 0; i < times; i++) {
+            connect(from).close();
+        }
+    }
+
+    private Socket connect(int from) throws IOException {
+        var socket =
+                peers.inside(() -> {
+                    try {
+                        return SocketChannel.open().socket();
+                    } catch (IOException failed) {
+                        throw new UncheckedIOException(failed);
+                    }
+                });
+        socket.setTcpNoDelay(true);
+        socket.bind(new InetSocketAddress(fabric + from, 0));
+        socket.connect(door);
+        return socket;
+    }
+}
