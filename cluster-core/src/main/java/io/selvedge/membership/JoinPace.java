@@ -8,7 +8,8 @@ import java.util.LinkedHashMap;
 
 /**
  * How often a node may ask whether it can join. For each answer Akka walks all its settings, which
- * costs as much as dozens of other messages; who gets none asks again. Thread-safe.
+ * costs as much as dozens of other messages; who gets none asks again. Goes by the sender that a
+ * message names, which Artery does not prove. Thread-safe.
  */
 final class JoinPace {
     /** Less than any node pauses. */

@@ -43,8 +43,13 @@ public final class Mailboxes extends Setup {
         var ours =
                 ConfigFactory.parseMap(
                         Map.of(
-                                "akka.actor.default-mailbox.mailbox-type", type,
-                                "akka.actor.typed.default-mailbox.mailbox-type", type));
+                                "akka.actor.default-mailbox.mailbox-type",
+                                type,
+                                // What Akka's own ask for, the cluster's daemon among them.
+                                "akka.actor.mailbox.unbounded-queue-based.mailbox-type",
+                                type,
+                                "akka.actor.typed.default-mailbox.mailbox-type",
+                                type));
         return ActorSystemSetup.create(BootstrapSetup.create(ours.withFallback(settings)), this);
     }
 

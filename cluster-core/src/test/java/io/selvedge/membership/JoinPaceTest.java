@@ -4,10 +4,15 @@ package io.selvedge.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import akka.actor.ActorIdentity;
 import akka.actor.ActorSystem;
 import akka.actor.Address;
+import akka.actor.Identify;
+import akka.cluster.Cluster;
 import akka.cluster.InternalClusterAction;
-import akka.dispatch.Envelope;
+import akka.testkit.javadsl.TestKit;
+import com.typesafe.config.ConfigFactory;
+import java.time.Duration;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -23,19 +28,28 @@ class JoinPaceTest {
     }
 
     @Test
-    void i4_mailboxesHoldJoinsToItAndNothingElse() {
-        var system = ActorSystem.create();
+    void i4_theClustersOwnDaemonIsHeldToIt() {
+        var config =
+                ConfigFactory.parseString(
+                                "akka { actor { provider = cluster, typed.library-extensions = [] }, remote.artery.canonical { hostname = 127.0.0.1, port = 0 } }")
+                        .withFallback(ConfigFactory.defaultReference());
+        var system = ActorSystem.create("paced", new Mailboxes(_ -> {}).setup(config));
         try {
-            var nobody = system.deadLetters();
-            var mailbox = new CountedMailbox.Messages(new Mailboxes(_ -> {}));
-            var join = new InternalClusterAction.InitJoin(system.settings().config());
+            var asker = new TestKit(system);
+            var daemon = Cluster.get(system).clusterCore();
             for (int i = 0; i < 1_000; i++) {
-                mailbox.enqueue(nobody, Envelope.apply(join, nobody, system));
-                mailbox.enqueue(nobody, Envelope.apply("other", nobody, system));
+                daemon.tell(new InternalClusterAction.InitJoin(config), asker.getRef());
             }
-            assertThat(mailbox.numberOfMessages()).isBetween(1_000 + JoinPace.AT_ONCE, 1_100);
+            daemon.tell(new Identify("last"), asker.getRef());
+
+            int answers = 0;
+            while (!(asker.expectMsgClass(Duration.ofSeconds(30), Object.class)
+                    instanceof ActorIdentity)) {
+                answers++;
+            }
+            assertThat(answers).isBetween(JoinPace.AT_ONCE, 100);
         } finally {
-            system.terminate();
+            TestKit.shutdownActorSystem(system);
         }
     }
 

@@ -4,7 +4,8 @@ package io.selvedge.bench;
 
 import akka.actor.ActorSystem;
 import akka.actor.Address;
-import akka.actor.Props;
+import akka.actor.typed.javadsl.Adapter;
+import akka.actor.typed.javadsl.Behaviors;
 import akka.cluster.Cluster;
 import akka.cluster.InternalClusterAction;
 import akka.cluster.JoinConfigCompatChecker$;
@@ -21,8 +22,8 @@ import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.net.SocketTimeoutException;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.SSLSocket;
 import scala.jdk.javaapi.CollectionConverters;
 
@@ -31,7 +32,8 @@ record ClusterFlooder(NodeSettings settings, NodeGrant self, NodeGrant connector
     /** One that every node may ask. */
     private static final String QUESTION = "flight";
 
-    private static final int PATIENCE_MILLIS = 200;
+    /** A flood that goes unanswered for so long measures nothing, and ends. */
+    private static final int PATIENCE_MILLIS = 8_000;
 
     Flooder.Sender of(Flooder.Kind kind) throws IOException {
         var stores = TlsStores.in(settings.enrolment());
@@ -68,8 +70,21 @@ record ClusterFlooder(NodeSettings settings, NodeGrant self, NodeGrant connector
                                 .join())) {
             throw new IOException(connector.name() + " does not answer a " + kind);
         }
-        var deaf = system.actorOf(Props.empty());
-        return _ -> to.tell(message, deaf);
+        var heard = new AtomicLong(System.nanoTime());
+        var ear =
+                Adapter.toClassic(
+                        Adapter.spawnAnonymous(
+                                system,
+                                Behaviors.receiveMessage(_ -> {
+                                    heard.set(System.nanoTime());
+                                    return Behaviors.same();
+                                })));
+        return _ -> {
+            if ((System.nanoTime() - heard.get()) / 1_000_000 > PATIENCE_MILLIS) {
+                throw new IOException(connector.name() + " answers no more");
+            }
+            to.tell(message, ear);
+        };
     }
 
     /** As Akka's own. */
@@ -87,6 +102,7 @@ record ClusterFlooder(NodeSettings settings, NodeGrant self, NodeGrant connector
         return new InternalClusterAction.InitJoin(compared);
     }
 
+    /** One after the other, and so fewer than the rate. */
     private Flooder.Sender handshakes(TlsStores stores) throws IOException {
         var sockets = TlsContexts.of(stores).getSocketFactory();
         var to =
@@ -98,8 +114,6 @@ record ClusterFlooder(NodeSettings settings, NodeGrant self, NodeGrant connector
                 socket.connect(to, PATIENCE_MILLIS);
                 socket.startHandshake();
                 socket.getSession().invalidate();
-            } catch (SocketTimeoutException limited) {
-                // The next may pass.
             }
         };
     }

@@ -123,6 +123,8 @@ final class NftScript {
                             SenderLimit.SENDERS_MAX,
                             limit.forgottenSeconds()));
         }
+        text.append(
+                set.formatted(StreamLimit.EXCEEDED, family, key, SenderLimit.SENDERS_MAX, 3_600));
         text.append(set.formatted(SenderLimit.EXCEEDED, family, key, Strangers.COUNTED_MAX, 3_600));
     }
 

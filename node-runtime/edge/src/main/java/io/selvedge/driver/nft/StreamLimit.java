@@ -24,6 +24,9 @@ enum StreamLimit {
     /** At once, two of Artery's largest frames. */
     OCTETS(16 << 10, 128 << 10);
 
+    /** The sets in which the kernel counts, for an hour, what it held back of whom. */
+    static final String EXCEEDED = "paced";
+
     final int perSecond;
     final int burst;
 
@@ -71,6 +74,6 @@ enum StreamLimit {
                 "%s saddr @fabric%d %1$s daddr @fabric%2$d".formatted(ip, family),
                 "%s != { %s }".formatted(node, unpaced),
                 "update @%s%d { %s limit rate over %s }".formatted(set(), family, node, rate),
-                "counter name \"flood_dropped\" drop");
+                "update @%s%d { %s counter } drop".formatted(EXCEEDED, family, node));
     }
 }

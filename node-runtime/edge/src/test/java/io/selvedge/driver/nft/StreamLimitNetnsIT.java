@@ -16,6 +16,8 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -73,12 +75,12 @@ class StreamLimitNetnsIT {
             connect(AUTHORITY, 3 * burst);
             connect(EDGE, burst);
             connect(OTHER, burst);
-            assertThat(hasDropped()).isFalse();
+            assertThat(paced()).isEmpty();
 
-            for (int i = 0; i < burst && !hasDropped(); i++) {
+            for (int i = 0; i < burst && paced().isEmpty(); i++) {
                 connect(EDGE, 2);
             }
-            assertThat(hasDropped()).isTrue();
+            assertThat(paced()).containsExactly(EDGE);
         }
     }
 
@@ -88,10 +90,13 @@ class StreamLimitNetnsIT {
         try (var server = listen()) {
             pass(server, AUTHORITY, 2 * burst / 1_000, 1_000);
             pass(server, OTHER, burst / 1_000, 1_000);
-            assertThat(hasDropped()).isFalse();
+            assertThat(paced()).isEmpty();
 
             pass(server, EDGE, 3 * burst / 2 / 4_000, 4_000);
-            assertThat(hasDropped()).isTrue();
+            assertThat(hub.exec("nft list counter inet selvedge flood_dropped"))
+                    .as("no alert")
+                    .contains("packets 0 ");
+            assertThat(paced()).containsExactly(EDGE);
         }
     }
 
@@ -101,10 +106,10 @@ class StreamLimitNetnsIT {
         try (var server = listen()) {
             pass(server, AUTHORITY, 2 * burst, 1);
             pass(server, OTHER, burst / 2, 1);
-            assertThat(hasDropped()).isFalse();
+            assertThat(paced()).isEmpty();
 
             pass(server, EDGE, 2 * burst, 1);
-            assertThat(hasDropped()).isTrue();
+            assertThat(paced()).containsExactly(EDGE);
         }
     }
 
@@ -118,8 +123,11 @@ class StreamLimitNetnsIT {
         }
     }
 
-    private boolean hasDropped() {
-        return !hub.exec("nft list counter inet selvedge flood_dropped").contains("packets 0 ");
+    private List<Integer> paced() {
+        var set = hub.exec("nft list set inet selvedge paced" + (fabric.contains(":") ? 6 : 4));
+        return Stream.of(EDGE, OTHER, AUTHORITY)
+                .filter(node -> set.contains(fabric + node))
+                .toList();
     }
 
     private ServerSocket listen() {
