@@ -121,6 +121,7 @@ public final class ClusterPlane implements AutoCloseable {
      * @param cloud the fabric addresses of all cloud nodes
      */
     public void update(List<IpAddress> cloud) {
+        mailboxes.joins().exempt(cloud);
         var latest = new Seeds(cloud);
         onThread(() -> {
             if (!latest.equals(seeds)) {

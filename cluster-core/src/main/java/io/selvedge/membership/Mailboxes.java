@@ -63,6 +63,10 @@ public final class Mailboxes extends Setup {
         return shed.sum();
     }
 
+    JoinPace joins() {
+        return joins;
+    }
+
     boolean isTooSoon(Envelope envelope) {
         return envelope.message() instanceof InternalClusterAction.InitJoin
                 && !joins.allows(envelope.sender().path().address(), System.nanoTime());

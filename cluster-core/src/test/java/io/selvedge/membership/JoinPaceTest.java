@@ -12,7 +12,9 @@ import akka.cluster.Cluster;
 import akka.cluster.InternalClusterAction;
 import akka.testkit.javadsl.TestKit;
 import com.typesafe.config.ConfigFactory;
+import io.selvedge.model.IpAddress;
 import java.time.Duration;
+import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -25,6 +27,13 @@ class JoinPaceTest {
         assertThat(allowed("100.71.0.13", 0)).isEqualTo(JoinPace.AT_ONCE);
         assertThat(allowed("100.71.0.12", 2)).isEqualTo(2);
         assertThat(allowed("100.71.0.12", 1_000)).isEqualTo(JoinPace.AT_ONCE);
+    }
+
+    @Test
+    void cloudNodesAskAsOftenAsTheyLike() {
+        var cloud = IpAddress.parse("fd71::11");
+        pace.exempt(List.of(cloud));
+        assertThat(allowed(Host.of(cloud), 0)).isEqualTo(100);
     }
 
     @Test
