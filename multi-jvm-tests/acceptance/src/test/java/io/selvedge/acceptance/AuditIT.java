@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -244,6 +245,30 @@ class AuditIT {
 
         assertThat(doctor.process().waitFor(60, TimeUnit.SECONDS)).isTrue();
         assertThat(doctor.said()).contains("! wrong.yaml:1:", "not all that is wanted counts");
+    }
+
+    @Test
+    @Order(9)
+    void aRevocationIsAChangeOfItsOwn() throws Exception {
+        var former = latestChange();
+        selvedge(
+                "revoke",
+                "edge2",
+                "--config=" + fabric.lab().files().resolve("nodes/cloud1/node.conf"));
+
+        assertThat(Await.until(SOON, () -> !latestChange().equals(former))).isTrue();
+        var change = "convergence " + latestChange();
+        assertThat(
+                        Await.until(
+                                LATER,
+                                () -> String.valueOf(body(change).get("nodes")).contains("edge1")))
+                .as("its peer is concerned: %s", body(change))
+                .isTrue();
+    }
+
+    private static String latestChange() {
+        return String.valueOf(
+                ((Map<?, ?>) Objects.requireNonNull(body("convergence").get("change"))).get("id"));
     }
 
     private static boolean isShown(String low, String high) {

@@ -93,6 +93,7 @@ final class RevokeCommand implements Callable<Integer> {
             next.add(
                     "it was a connector: an edge that has no other one is out of the cloud's reach, and hears of this from its neighbours alone");
         }
+        next.add("who has yet to hear of it: selvedge convergence");
         next.add(
                 "the same machine, or another, may join as %s with new keys: selvedge invite %s"
                         .formatted(node.name(), node.name()));

@@ -179,7 +179,7 @@ public final class CloudAuthority implements NodeAuthority {
                                     objects,
                                     now -> {
                                         told.set(now);
-                                        api.wishes().heard(now.coming(), now.wanted());
+                                        api.wishes().heard(now.coming(), now.done());
                                     });
             if (feed != null) {
                 gathered.tell(feed::published);

@@ -68,6 +68,7 @@ final class FolderFeed implements AutoCloseable {
     private final RegistrationsFolder registrations;
     private final Semaphore news = new Semaphore(0);
 
+    private final ChangeIds changes = new ChangeIds();
     private final String folder;
     private final StandingIntent standing;
     private final Consumer<Told> listener;
@@ -89,17 +90,23 @@ final class FolderFeed implements AutoCloseable {
     private @Nullable String taken;
     private volatile boolean begun;
     private volatile @Nullable String coming;
+    private volatile @Nullable String done;
     private volatile @Nullable String fulfilled;
 
     /**
      * How what is wanted fares.
      *
-     * @param coming the {@link StandingIntent#id} of what the entities are being told; null before
-     * @param wanted that of what they were told last, all of it; null before
+     * @param coming the change that the entities are being told, by {@link ChangeIds}; null before
+     * @param done the one that they were told last, all of it; null before
+     * @param wanted the {@link StandingIntent#id} of its manifests
      * @param problems sentences on all that is wrong now
      */
-    record Told(@Nullable String coming, @Nullable String wanted, List<String> problems) {
-        static final Told NOTHING = new Told(null, null, List.of());
+    record Told(
+            @Nullable String coming,
+            @Nullable String done,
+            @Nullable String wanted,
+            List<String> problems) {
+        static final Told NOTHING = new Told(null, null, null, List.of());
 
         Told {
             problems = List.copyOf(problems);
@@ -283,7 +290,7 @@ final class FolderFeed implements AutoCloseable {
             return;
         }
         refused.addAll(registered.problems());
-        coming = taken;
+        coming = changes.of(taken, registered.byNode());
         // Before anybody is asked, as answers may be long in coming.
         tell(refused, unfulfilled);
         readBack.run();
@@ -295,6 +302,7 @@ final class FolderFeed implements AutoCloseable {
                                 registered.revoked(),
                                 others.and(LocalRoutes.read())));
         fulfilled = taken;
+        done = coming;
         if (status != null) {
             status.refuses(unfulfilled);
         }
@@ -369,7 +377,7 @@ final class FolderFeed implements AutoCloseable {
         for (var some : wrong) {
             now.addAll(some);
         }
-        var told = new Told(coming, fulfilled, List.copyOf(now));
+        var told = new Told(coming, done, fulfilled, List.copyOf(now));
         if (!told.equals(said)) {
             now.stream().filter(problem -> !said.problems().contains(problem)).forEach(LOG::warn);
             said = told;

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.authority;
+
+import io.selvedge.fabric.record.Sha256;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Names changes (R6): one of manifests by what they want, as {@code apply} does; one of keys alone,
+ * a joining or a revocation, by the change that it follows. Owned by one thread.
+ */
+final class ChangeIds {
+    private @Nullable String wanted;
+    private Map<String, ?> keys = Map.of();
+    private @Nullable String last;
+
+    @Nullable String of(@Nullable String wanted, Map<String, ?> keys) {
+        if (last == null || !Objects.equals(wanted, this.wanted)) {
+            last = wanted;
+        } else if (!keys.equals(this.keys)) {
+            var digest =
+                    Sha256.digest().digest((last + keys.keySet()).getBytes(StandardCharsets.UTF_8));
+            last = HexFormat.of().formatHex(digest, 0, 8);
+        }
+        this.wanted = wanted;
+        this.keys = keys;
+        return last;
+    }
+}
