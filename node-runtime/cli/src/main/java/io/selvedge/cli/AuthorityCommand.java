@@ -73,7 +73,8 @@ final class AuthorityCommand extends CommandGroup {
         long rows = place.restore(file, key.passphrase());
         DoneAndNext.print(
                 out(),
-                "%,d rows of %s are in %s".formatted(rows, file, place.journal()),
+                "%s is in %s: %,d rows, with what begins a new epoch"
+                        .formatted(file, place.journal(), rows),
                 complete(place, LostAuthority.read(place)));
         DoneAndNext.next(
                 out(),

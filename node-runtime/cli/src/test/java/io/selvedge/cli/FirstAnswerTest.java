@@ -68,6 +68,18 @@ class FirstAnswerTest {
     }
 
     @Test
+    void aVerdictIsSaidOnce() throws IOException {
+        var broken =
+                "\"broken\":{\"from\":\"a\",\"to\":\"b\",\"link\":\"community\",\"says\":\"none\"},\"ways\":[{";
+        glanced = glanced.replace("\"ways\":[{", broken + "\"problem\":\"b has yet to answer\",");
+        later = later.replace("\"ways\":[{", broken);
+
+        assertThat(run("why-not a b")).isOne();
+
+        assertThat(screen.toString()).containsOnlyOnce("breaks at").contains("changed nothing");
+    }
+
+    @Test
     void aProgramGetsOneWholeDocument() throws IOException {
         assertThat(run("explain a b -o json")).isZero();
         assertThat(screensWhileWaiting).containsExactly("");

@@ -25,7 +25,8 @@ public final class WhyNotCommand extends PairCommand {
 
     @Override
     String news(Shown first, Shown last) {
-        return text(last).equals(text(first)) ? "" : text(last);
+        // What only lacks that somebody has yet to answer is none.
+        return text(first).startsWith(text(last)) ? "" : text(last);
     }
 
     @Override

@@ -342,8 +342,7 @@ final class ClusterStarter implements AutoCloseable {
     String ask(String line) {
         var open = authority;
         return open == null
-                ? "{\"error\":\"this node holds no authority, or cannot open its journal yet: see"
-                        + " its log\"}"
+                ? "{\"error\":\"this node holds no authority, or its journal is not open yet: after a start ask again soon, else see its log\"}"
                 : open.answer(line);
     }
 
