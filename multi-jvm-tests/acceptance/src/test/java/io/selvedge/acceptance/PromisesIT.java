@@ -218,6 +218,7 @@ class PromisesIT {
                         "nft add table inet foreign",
                         "nft add chain inet foreign there");
         foreign.forEach(line -> fabric.run("edge1", line.split(" ")));
+        long laid = timesLaid("10.244.4.0/24");
         var before = machine();
         var chain = fabric.run("edge1", "nft", "list", "chain", "inet", "selvedge", "backstop");
         fabric.run("edge1", "nft", "flush", "chain", "inet", "selvedge", "backstop");
@@ -237,7 +238,7 @@ class PromisesIT {
         assertThat(machine()).isEqualTo(before);
         assertThat(chain).contains("clear_dropped");
         assertThat(drifts("reconcile")).as("routes, rules").hasSizeGreaterThanOrEqualTo(2);
-        assertThat(drifts("routes of paths")).hasSize(1);
+        assertThat(timesLaid("10.244.4.0/24")).isEqualTo(laid + 1);
         fabric.run("edge1", "nft", "delete", "table", "inet", "foreign");
     }
 
@@ -264,6 +265,14 @@ class PromisesIT {
                             .toList());
         }
         return all;
+    }
+
+    /** As drift, or as a new path where that had to be proven again first. */
+    private static long timesLaid(String prefix) {
+        return Pattern.compile("routes of paths: add \\[[^]]*path " + Pattern.quote(prefix))
+                .matcher(fabric.log("edge1"))
+                .results()
+                .count();
     }
 
     private static List<String> drifts(String message) {
