@@ -15,6 +15,7 @@ import io.selvedge.lab.Await;
 import io.selvedge.membership.ClusterConfig;
 import io.selvedge.membership.ClusterPlane;
 import io.selvedge.membership.ClusterSettings;
+import io.selvedge.membership.Host;
 import io.selvedge.membership.Tenant;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
@@ -52,7 +53,7 @@ record ClusterFlooder(NodeSettings settings, NodeGrant self, NodeGrant connector
                 new Address(
                         "akka",
                         ClusterPlane.SYSTEM,
-                        connector.fabricAddress().toString(),
+                        Host.of(connector.fabricAddress()),
                         settings.clusterPort());
         var to =
                 system.actorSelection(

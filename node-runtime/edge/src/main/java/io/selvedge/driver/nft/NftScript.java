@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.ObjIntConsumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -105,26 +106,17 @@ final class NftScript {
 
     private static void senders(String family, String key, StringBuilder text) {
         var set = "\tset %s%s { %s; size %d; flags dynamic,timeout; timeout %ds; }\n";
+        ObjIntConsumer<String> ofAll =
+                (name, seconds) ->
+                        text.append(
+                                set.formatted(name, family, key, SenderLimit.SENDERS_MAX, seconds));
         for (var limit : SenderLimit.values()) {
-            text.append(
-                    set.formatted(
-                            limit.set(),
-                            family,
-                            key,
-                            SenderLimit.SENDERS_MAX,
-                            limit.forgottenSeconds()));
+            ofAll.accept(limit.set(), limit.forgottenSeconds());
         }
         for (var limit : StreamLimit.values()) {
-            text.append(
-                    set.formatted(
-                            limit.set(),
-                            family,
-                            key,
-                            SenderLimit.SENDERS_MAX,
-                            limit.forgottenSeconds()));
+            ofAll.accept(limit.set(), limit.forgottenSeconds());
         }
-        text.append(
-                set.formatted(StreamLimit.EXCEEDED, family, key, SenderLimit.SENDERS_MAX, 3_600));
+        ofAll.accept(StreamLimit.EXCEEDED, 3_600);
         text.append(set.formatted(SenderLimit.EXCEEDED, family, key, Strangers.COUNTED_MAX, 3_600));
     }
 
