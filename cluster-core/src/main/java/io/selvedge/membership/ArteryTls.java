@@ -4,18 +4,45 @@ package io.selvedge.membership;
 
 import akka.actor.ActorSystem;
 import akka.remote.artery.tcp.SSLEngineProvider;
+import io.selvedge.model.IpAddress;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.security.cert.CertificateParsingException;
+import java.security.cert.X509Certificate;
+import java.util.Collection;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSession;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import scala.Option;
 
-/** Artery's TLS, as {@link CurrentTls} has it. Akka makes it, by its name. */
+/**
+ * Artery's TLS, as {@link CurrentTls} has it. A message's envelope may name no sender but the node
+ * whose certificate it came under, unless that is a cloud node, which passes on those of others.
+ * Akka makes it, by its name.
+ */
 public final class ArteryTls implements SSLEngineProvider {
+    private static final Logger LOG = LoggerFactory.getLogger(ArteryTls.class);
+
+    /** Of a certificate's other names (RFC 5280, 4.2.1.6). */
+    private static final int IP_ADDRESS = 7;
+
     private final CurrentTls tls;
+    private final int frameMax;
+    private final Predicate<String> forwards;
 
     public ArteryTls(ActorSystem system) {
+        frameMax =
+                system.settings()
+                        .config()
+                        .getBytes("akka.remote.artery.advanced.maximum-frame-size")
+                        .intValue();
+        var mailboxes = system.settings().setup().get(Mailboxes.class);
+        forwards = host -> mailboxes.isPresent() && mailboxes.get().joins().isCloud(host);
         var config =
                 system.settings().config().getConfig("akka.remote.artery.ssl.config-ssl-engine");
         try {
@@ -32,7 +59,37 @@ public final class ArteryTls implements SSLEngineProvider {
 
     @Override
     public SSLEngine createServerSSLEngine(String host, int port) {
-        return TlsContexts.server(tls.get());
+        var engine = TlsContexts.server(tls.get());
+        var senders = new ClaimedSenders(frameMax);
+        return new WatchedEngine(
+                engine,
+                plain -> {
+                    for (var claimed : senders.read(plain)) {
+                        var proven = peer(engine.getSession());
+                        if (!claimed.equals(proven) && !forwards.test(proven)) {
+                            LOG.warn(
+                                    "{} speaks in another's name on the cluster plane, and is hung up on: if that goes on, 'selvedge revoke' it",
+                                    proven);
+                            throw new SSLException(proven + " is not the sender that it names");
+                        }
+                    }
+                });
+    }
+
+    private static String peer(SSLSession session) throws SSLException {
+        try {
+            var names =
+                    ((X509Certificate) session.getPeerCertificates()[0])
+                            .getSubjectAlternativeNames();
+            return Stream.ofNullable(names)
+                    .flatMap(Collection::stream)
+                    .filter(name -> name.getFirst().equals(IP_ADDRESS))
+                    .map(name -> Host.of(IpAddress.parse(name.get(1).toString())))
+                    .findFirst()
+                    .orElseThrow(() -> new SSLException("its certificate has no fabric address"));
+        } catch (CertificateParsingException unreadable) {
+            throw new SSLException(unreadable);
+        }
     }
 
     @Override

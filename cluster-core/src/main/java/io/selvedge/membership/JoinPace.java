@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 /**
  * How often a node may ask whether it can join. For each answer Akka walks all its settings, which
  * costs as much as dozens of other messages; who gets none asks again. Goes by the sender that a
- * message names, which Artery does not prove. Thread-safe.
+ * message names, which {@link ArteryTls} proves. Thread-safe.
  */
 final class JoinPace {
     /** Less than an edge pauses, and than any node waits before it forms a cluster. */
@@ -34,9 +34,13 @@ final class JoinPace {
         cloud = nodes.stream().map(Host::of).collect(Collectors.toSet());
     }
 
+    synchronized boolean isCloud(String host) {
+        return cloud.contains(host);
+    }
+
     synchronized boolean allows(Address node, long nanos) {
         var host = node.getHost().orElse("");
-        if (cloud.contains(host)) {
+        if (isCloud(host)) {
             return true;
         }
         long owed = Math.max(0, paidAt.getOrDefault(host, nanos) - nanos) + BETWEEN.toNanos();
