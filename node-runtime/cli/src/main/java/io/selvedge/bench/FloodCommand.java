@@ -22,24 +22,39 @@ final class FloodCommand extends BenchmarkCommand {
             names = "--first",
             paramLabel = "KIND",
             description =
-                    "What the flood begins with: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE}). The last three are of the cluster plane, and follow each other alone.")
+                    "What the flood begins with: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE}). The others of its plane follow: that of the cluster begins at HANDSHAKE, that of tunnels at STUN.")
     private Flooder.Kind first = Flooder.Kind.PUSH;
 
     @Option(names = "--hub", description = "A second connector floods, and no edge.")
     private boolean hub;
+
+    @Option(
+            names = "--authority",
+            description = "The node that holds the authority floods a second connector.")
+    private boolean authority;
 
     @Option(names = "--minute", description = "The first kind alone, for a minute.")
     private boolean minute;
 
     @Override
     Benchmark benchmark(Checkout current, Progress progress) {
+        if (authority && first.plane() != Flooder.Plane.FABRIC) {
+            throw new IllegalArgumentException(
+                    "--authority goes with the kinds before HANDSHAKE: the others end its JVM");
+        }
         if (rate < 1) {
             throw new IllegalArgumentException("--rate must be 1 or more");
         }
-        return hub
-                ? new FloodedConnector(
-                        current.file("examples/standby"), "cloud2", rate, first, minute, progress)
-                : new FloodedConnector(
-                        current.file("examples/demo"), "edge3", rate, first, minute, progress);
+        if (hub && authority) {
+            throw new IllegalArgumentException("one node floods: give --hub or --authority");
+        }
+        return new FloodedConnector(
+                current.file(hub || authority ? "examples/standby" : "examples/demo"),
+                authority ? "cloud1" : hub ? "cloud2" : "edge3",
+                authority ? "cloud2" : "cloud1",
+                rate,
+                first,
+                minute,
+                progress);
     }
 }

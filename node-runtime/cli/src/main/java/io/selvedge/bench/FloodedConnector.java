@@ -36,6 +36,7 @@ import java.util.stream.DoubleStream;
 record FloodedConnector(
         Path manifests,
         String hostile,
+        String flooded,
         int rate,
         Flooder.Kind first,
         boolean minute,
@@ -60,9 +61,9 @@ record FloodedConnector(
     }
 
     private List<Figure> measure(Lab lab) throws IOException {
-        var connector = NetworkProcesses.of(lab.netns("cloud1"));
+        var connector = NetworkProcesses.of(lab.netns(flooded));
         double usual = changes(lab).getFirst();
-        if (first.isOfClusterPlane()) {
+        if (first.plane() != Flooder.Plane.FABRIC) {
             lab.process(hostile).kill();
         }
         Await.pass(SETTLING);

@@ -45,7 +45,14 @@ final class Flooder {
     private static final int REPORTS = 32;
     private static final Scope FABRIC = new Scope.Fabric();
 
-    /** Every datagram that a connector reads, and then some of what its cluster plane does. */
+    /** Which part of a connector reads a message. */
+    enum Plane {
+        FABRIC,
+        CLUSTER,
+        TUNNELS
+    }
+
+    /** What a connector reads, plane by plane. */
     enum Kind {
         SUMMARY,
         AGREED,
@@ -60,17 +67,23 @@ final class Flooder {
         HELLO,
         HANDSHAKE,
         QUESTION,
-        JOIN;
+        JOIN,
+        STUN,
+        KNOCK,
+        INIT,
+        REKEY,
+        ECHO,
+        TUNNEL;
 
-        boolean isOfClusterPlane() {
-            return compareTo(HANDSHAKE) >= 0;
+        Plane plane() {
+            return compareTo(STUN) >= 0
+                    ? Plane.TUNNELS
+                    : compareTo(HANDSHAKE) >= 0 ? Plane.CLUSTER : Plane.FABRIC;
         }
 
         /** Those of its plane, itself among them. */
         List<Kind> siblings() {
-            return Stream.of(values())
-                    .filter(each -> each.isOfClusterPlane() == isOfClusterPlane())
-                    .toList();
+            return Stream.of(values()).filter(each -> each.plane() == plane()).toList();
         }
     }
 
@@ -88,11 +101,15 @@ final class Flooder {
         var settings = NodeSettings.load(Path.of(arguments[0]));
         var self = Identity.load(settings.enrolment());
         var kind = Kind.valueOf(arguments[1]);
-        long pause = TimeUnit.SECONDS.toNanos(1) / Integer.parseInt(arguments[2]);
+        int rate = Integer.parseInt(arguments[2]);
+        long pause = TimeUnit.SECONDS.toNanos(1) / rate;
         var sender =
-                kind.isOfClusterPlane()
-                        ? new ClusterFlooder(settings, self.grant(), connector(self)).of(kind)
-                        : datagrams(settings, self, kind);
+                switch (kind.plane()) {
+                    case FABRIC -> datagrams(settings, self, kind);
+                    case CLUSTER ->
+                            new ClusterFlooder(settings, self.grant(), connector(self)).of(kind);
+                    case TUNNELS -> new TunnelFlooder(settings, connector(self)).of(kind, rate);
+                };
         System.out.println(kind);
         long start = System.nanoTime();
         for (long sent = 0; !Thread.interrupted(); sent++) {
@@ -157,8 +174,7 @@ final class Flooder {
             case DETOUR -> gossip.apply(new GossipMessage.Detour());
             case BATCH -> report.apply(batch(number));
             case HELLO -> report.apply(new ReportMessage.Hello(number, 0));
-            case HANDSHAKE, QUESTION, JOIN ->
-                    throw new IllegalArgumentException(kind + " is no datagram");
+            default -> throw new IllegalArgumentException(kind + " is not of the fabric plane");
         };
     }
 

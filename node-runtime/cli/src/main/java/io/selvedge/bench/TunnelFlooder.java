@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.bench;
+
+import io.selvedge.driver.Commands;
+import io.selvedge.driver.Companion;
+import io.selvedge.driver.ipsec.CharonSettings;
+import io.selvedge.jvici.Message;
+import io.selvedge.jvici.ViciClient;
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.node.settings.NodeSettings;
+import io.selvedge.pki.IkeKeys;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.DatagramChannel;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.locks.LockSupport;
+
+/** A {@link Flooder} of what makes and watches tunnels, in the place of its node's JVM. */
+final class TunnelFlooder {
+    private static final Duration PATIENCE = Duration.ofSeconds(15);
+    private static final int POINT_SIZE = 64;
+
+    private final NodeSettings settings;
+    private final NodeGrant connector;
+    private final ViciClient daemon;
+    private final String connection;
+    private final Message planned;
+
+    TunnelFlooder(NodeSettings settings, NodeGrant connector) throws IOException {
+        this.settings = settings;
+        this.connector = connector;
+        daemon =
+                new ViciClient(
+                        CharonSettings.relay(settings.dataDir(), settings.charon()).socket(),
+                        PATIENCE);
+        var found =
+                daemon.stream("list-conns", "list-conn", Message.EMPTY).stream()
+                        .flatMap(event -> event.sections().entrySet().stream())
+                        .filter(each -> each.getKey().contains(connector.name().toString()))
+                        .findFirst()
+                        .orElseThrow(() ->
+                                new IOException("no tunnel is planned to " + connector.name()));
+        connection = found.getKey();
+        planned = found.getValue();
+        if (daemon.stream("list-sas", "list-sa", named().build()).stream()
+                .allMatch(each -> "DELETING".equals(each.section(connection).text("state")))) {
+            initiate(); // The former flood was killed between two tunnels.
+        }
+        standingAfter(0);
+    }
+
+    Flooder.Sender of(Flooder.Kind kind, int rate) throws IOException {
+        return switch (kind) {
+            case ECHO -> echoes(rate);
+            case STUN -> datagrams(settings.stunPort(), 8, "0001 0000 2112a442" + "00".repeat(12));
+            case KNOCK -> datagrams(500, 0, "00".repeat(16) + "00 30 22 08 00000000 0000001c");
+            case INIT -> datagrams(500, 0, init());
+            case REKEY -> _ -> rekey();
+            case TUNNEL -> _ -> again();
+            default -> throw new IllegalArgumentException(kind + " is not of tunnels");
+        };
+    }
+
+    /** fping keeps the rate, and has a line for each. */
+    private Flooder.Sender echoes(int rate) throws IOException {
+        var fping =
+                Companion.start(
+                        new Commands(List.of()),
+                        List.of(
+                                "fping",
+                                "--loop",
+                                "--interval=0",
+                                "--timeout=10",
+                                "--period=" + 1_000.0 / rate,
+                                connector.fabricAddress().toString()));
+        return _ -> {
+            if (fping.readLine() == null) {
+                throw new IOException("fping has ended");
+            }
+        };
+    }
+
+    /**
+     * A first message as the node's daemon sends it: header, proposal, key, nonce (RFC 7296, 1.2).
+     */
+    private static String init() {
+        var key = IkeKeys.generate(new SecureRandom()).ikeKey().spki().toArray();
+        return "00".repeat(16)
+                + "21 20 22 08 00000000 000000b0"
+                + "22000028 00000024 01010003 0300000c01000014800e0100 0300000802000005 0000000804000013"
+                + "28000048 00130000"
+                + HexFormat.of().formatHex(key, key.length - POINT_SIZE, key.length)
+                + "00000024"
+                + "5e".repeat(32);
+    }
+
+    /**
+     * @param idAt where eight bytes make each a new one
+     */
+    private Flooder.Sender datagrams(int port, int idAt, String hex) throws IOException {
+        var message = ByteBuffer.wrap(HexFormat.of().parseHex(hex.replace(" ", "")));
+        var to = new InetSocketAddress(planned.texts("remote_addrs").getFirst(), port);
+        var socket = DatagramChannel.open();
+        return _ ->
+                socket.send(
+                        message.rewind().putLong(idAt, ThreadLocalRandom.current().nextLong()), to);
+    }
+
+    /** Of the IKE SA. This and the next go one after the other, and so slower than the rate. */
+    private void rekey() throws IOException {
+        long former = standingAfter(0);
+        daemon.call("rekey", Message.builder().put("ike-id", Long.toString(former)).build());
+        standingAfter(former);
+    }
+
+    private long standingAfter(long former) throws IOException {
+        long end = System.nanoTime() + PATIENCE.toNanos();
+        while (System.nanoTime() < end) {
+            for (var event : daemon.stream("list-sas", "list-sa", named().build())) {
+                var association = event.section(connection);
+                if ("ESTABLISHED".equals(association.text("state"))
+                        && association.number("uniqueid") > former) {
+                    return association.number("uniqueid");
+                }
+            }
+            LockSupport.parkNanos(Duration.ofMillis(2).toNanos());
+        }
+        throw new IOException(connector.name() + " answers no more");
+    }
+
+    private void again() throws IOException {
+        daemon.call("terminate", named().build());
+        initiate();
+    }
+
+    private void initiate() throws IOException {
+        var child = planned.section("children").sections().keySet().iterator().next();
+        daemon.call("initiate", named().put("child", child).build());
+    }
+
+    private Message.Builder named() {
+        return Message.builder().put("ike", connection);
+    }
+}
