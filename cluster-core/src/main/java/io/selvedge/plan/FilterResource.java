@@ -47,6 +47,10 @@ public sealed interface FilterResource extends Resource {
             localDevices = Collections.unmodifiableSortedSet(new TreeSet<>(localDevices));
         }
 
+        public boolean isHub() {
+            return !unpaced.isEmpty();
+        }
+
         @Override
         public String key() {
             return "skeleton tunnel %s local %s control %d gateway %d cluster %d api %d"
@@ -59,7 +63,7 @@ public sealed interface FilterResource extends Resource {
                                     apiPort)
                     + (oneWay ? " one-way" : "")
                     + within.stream().map(prefix -> " " + prefix).collect(Collectors.joining())
-                    + (unpaced.isEmpty() ? "" : " unpaced " + unpaced);
+                    + (isHub() ? " unpaced " + unpaced : "");
         }
     }
 

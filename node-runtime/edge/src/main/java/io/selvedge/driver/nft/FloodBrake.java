@@ -36,7 +36,10 @@ public final class FloodBrake {
     /** Of these, those that the node reads; gossip gets by with as few. */
     static final int DATAGRAMS_PER_SECOND = 5;
 
-    /** While it drops more of those, the flood goes on: the filter sees too few to tell. */
+    /**
+     * While it drops more of those, or more echo requests come, the flood goes on: the filter sees
+     * too few to tell.
+     */
     private static final int STILL_FLOODING_PER_SECOND = 40;
 
     static final long LOOK_MILLIS = 900;
@@ -161,7 +164,10 @@ public final class FloodBrake {
         DROPPED.matcher(commands.attempt(Map.of(), "", List.of("nft", "list " + object)).stdout())
                 .results()
                 .forEach(each ->
-                        counts.put(IpAddress.parse(each.group(1)), Long.valueOf(each.group(2))));
+                        counts.merge(
+                                IpAddress.parse(each.group(1)),
+                                Long.valueOf(each.group(2)),
+                                Long::max));
         return counts;
     }
 
@@ -189,11 +195,11 @@ public final class FloodBrake {
                                         .formatted(IkeWorker.PORTS, String.join(", ", spis)),
                                 PACKETS_PER_SECOND));
             }
+            var from = "ip%s saddr %s".formatted(flooder.isV6() ? "6" : "", flooder);
+            text.append(limit("meta l4proto udp " + from, DATAGRAMS_PER_SECOND));
             text.append(
-                    limit(
-                            "meta l4proto udp ip%s saddr %s"
-                                    .formatted(flooder.isV6() ? "6" : "", flooder),
-                            DATAGRAMS_PER_SECOND));
+                    "%s icmp%s type echo-request counter\n"
+                            .formatted(from, flooder.isV6() ? "v6" : ""));
         }
         return text.toString();
     }

@@ -25,6 +25,7 @@ final class NftRules {
             List.of(
                     "clear_dropped",
                     "flood_dropped",
+                    "ike_dropped",
                     "pair_dropped",
                     "service_dropped",
                     "spoof_dropped");
@@ -64,7 +65,8 @@ final class NftRules {
         rules.host();
         rules.served();
         rules.strangers();
-        rules.floods();
+        FloodRules.chains(skeleton)
+                .forEach((name, lines) -> rules.chain(name, "", lines.toArray(String[]::new)));
         rules.hooks();
         rules.judge();
         rules.fabric();
@@ -105,6 +107,9 @@ final class NftRules {
                         "udp dport { %d, %d } jump floods"
                                 .formatted(skeleton.controlPort(), skeleton.gatewayPort()),
                         "ct status dnat jump host"));
+        if (skeleton.isHub()) {
+            input.add("jump others");
+        }
         input.addAll(StreamLimit.SEGMENTS.rules(skeleton));
         input.addAll(StreamLimit.OCTETS.rules(skeleton));
         input.add("jump judge");
@@ -114,6 +119,9 @@ final class NftRules {
                 input.toArray(String[]::new));
 
         var output = outside("", "daddr", "saddr");
+        if (skeleton.isHub()) {
+            output.addFirst(IkeLimit.ike("sport") + " jump ike_answers");
+        }
         output.add("oifname \"lo\" accept");
         if (!skeleton.localDevices().isEmpty()) {
             // A bridge reports its multicast groups from whatever address it has.
@@ -234,31 +242,6 @@ final class NftRules {
                 "update @%s { ip6 saddr & ffff:ffff:ffff:ffff:: . ip6 daddr & ffff:ffff:ffff:ffff:: counter }"
                         .formatted(Strangers.set(true)),
                 "counter name \"pair_dropped\" drop");
-    }
-
-    /**
-     * What a node sends to this machine faster than any honest one, and who it is. A set that is
-     * full ends its rule, so whom it has no room for passes, or has no name.
-     */
-    private void floods() {
-        chain(
-                "flood",
-                "",
-                "update @%s4 { ip saddr counter }".formatted(SenderLimit.EXCEEDED),
-                "update @%s6 { ip6 saddr counter }".formatted(SenderLimit.EXCEEDED),
-                "counter name \"flood_dropped\" drop");
-        var lines = new ArrayList<String>();
-        for (var limit : SenderLimit.values()) {
-            families(
-                    "udp dport %d IP saddr @fabricN IP daddr @fabricN update @%sN { IP saddr limit rate over %d/second burst %d packets } goto flood"
-                            .formatted(
-                                    limit.port(skeleton),
-                                    limit.set(),
-                                    SenderLimit.PER_SECOND,
-                                    limit.burst()),
-                    lines);
-        }
-        chain("floods", "", lines.toArray(String[]::new));
     }
 
     /** Between fabric addresses; an answer of a TCP port never opens a connection. */
@@ -399,7 +382,7 @@ final class NftRules {
         }
     }
 
-    private static void families(String line, List<String> lines) {
+    static void families(String line, List<String> lines) {
         lines.addAll(List.of(family(line)));
     }
 

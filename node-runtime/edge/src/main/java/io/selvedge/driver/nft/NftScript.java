@@ -21,6 +21,8 @@ final class NftScript {
     static final SortedSet<String> SETS = new TreeSet<>();
 
     private static final int ELEMENTS_PER_LINE = 200;
+    private static final String FLEETING =
+            "\tset %s%s { %s; size %d; flags dynamic,timeout; timeout %ds; }\n";
     private static final boolean[] FAMILIES = {false, true};
 
     static {
@@ -86,6 +88,9 @@ final class NftScript {
             senders(v6 ? "6" : "4", addressKey(v6), text);
         }
         if (skeleton != null) {
+            if (skeleton.isHub()) {
+                requests(text);
+            }
             text.append(NftRules.render(skeleton));
         }
         text.append("}\n");
@@ -104,12 +109,32 @@ final class NftScript {
         return v6 ? "typeof ip6 saddr" : "typeof ip saddr";
     }
 
+    private static void requests(StringBuilder text) {
+        int size = IkeLimit.SENDERS_MAX;
+        for (var limit : IkeLimit.values()) {
+            for (int family : List.of(4, 6)) {
+                var key = "type ipv%d_addr . inet_service".formatted(family);
+                text.append(
+                        FLEETING.formatted(
+                                limit.set(), family, key, size, limit.forgottenSeconds()));
+                text.append(
+                        FLEETING.formatted(
+                                limit.exceeded(), family, key, size, IkeLimit.HASTY_SECONDS));
+            }
+        }
+        text.append(
+                FLEETING.formatted("waiting", "", "typeof meta mark", size, IkeLimit.WAIT_SECONDS));
+        text.append(
+                FLEETING.formatted(
+                        "waited", "", "typeof meta mark", size, IkeLimit.REMEMBERED_SECONDS));
+    }
+
     private static void senders(String family, String key, StringBuilder text) {
-        var set = "\tset %s%s { %s; size %d; flags dynamic,timeout; timeout %ds; }\n";
         ObjIntConsumer<String> ofAll =
                 (name, seconds) ->
                         text.append(
-                                set.formatted(name, family, key, SenderLimit.SENDERS_MAX, seconds));
+                                FLEETING.formatted(
+                                        name, family, key, SenderLimit.SENDERS_MAX, seconds));
         for (var limit : SenderLimit.values()) {
             ofAll.accept(limit.set(), limit.forgottenSeconds());
         }
@@ -117,7 +142,9 @@ final class NftScript {
             ofAll.accept(limit.set(), limit.forgottenSeconds());
         }
         ofAll.accept(StreamLimit.EXCEEDED, 3_600);
-        text.append(set.formatted(SenderLimit.EXCEEDED, family, key, Strangers.COUNTED_MAX, 3_600));
+        text.append(
+                FLEETING.formatted(
+                        SenderLimit.EXCEEDED, family, key, Strangers.COUNTED_MAX, 3_600));
     }
 
     /**

@@ -173,14 +173,18 @@ public final class PacketTrace {
      */
     public record Trails(
             Map<Flow, Trail> flows, Map<Flow, Trail> ike, Map<String, Drop> discovery) {
-        /** Whose messages of IKE were dropped, in the order of their ends. */
+        /**
+         * Whose messages of IKE were dropped, and not only made to wait, in the order of their
+         * ends.
+         */
         public SortedMap<Flow, Drop> droppedIke() {
             var dropped =
                     new TreeMap<Flow, Drop>(
                             Comparator.comparing(Flow::from).thenComparing(Flow::to));
             ike.forEach((flow, trail) -> {
-                if (trail.dropped() != null) {
-                    dropped.put(flow, trail.dropped());
+                var drop = trail.dropped();
+                if (drop != null && !(drop.isOurs() && drop.chain().equals(IkeLimit.CHAIN))) {
+                    dropped.put(flow, drop);
                 }
             });
             return dropped;

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
-import io.selvedge.plan.FilterResource.Skeleton;
 import java.util.Locale;
 
 /**
@@ -12,7 +11,13 @@ import java.util.Locale;
  */
 public enum SenderLimit {
     GOSSIP(512),
-    REPORTS(8_192);
+    REPORTS(8_192),
+
+    /**
+     * On a hub all else together, as echo requests; but answers, and what holders of the authority
+     * send.
+     */
+    OTHERS(1_024);
 
     public static final int PER_SECOND = 320;
 
@@ -30,13 +35,6 @@ public enum SenderLimit {
 
     public int burst() {
         return burst;
-    }
-
-    int port(Skeleton skeleton) {
-        return switch (this) {
-            case GOSSIP -> skeleton.controlPort();
-            case REPORTS -> skeleton.gatewayPort();
-        };
     }
 
     /** The sets in which the kernel remembers who sent how much lately, without their family. */

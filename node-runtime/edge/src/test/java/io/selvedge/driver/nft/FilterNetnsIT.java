@@ -253,6 +253,25 @@ class FilterNetnsIT {
         assertThat(brakedAfter("BBBB")).as("one that the node has found").isPositive();
     }
 
+    @Test
+    void soIsThatOfWhoFloodsWithEchoes() throws IOException {
+        var brake = new FloodBrake(node.commands());
+        var echoes = "fping -q -i0 -p0.1 -t10 -S100.71.0.12 -c%d 100.71.0.11 >/dev/null || true";
+        brake.look(busyTunnels(0), 0);
+        node.exec("ping -q -f -c 3000 -I 100.71.0.11 100.71.0.12");
+        assertThat(dropped("flood_dropped")).as("to answer is no flood").isZero();
+        peer.exec("bash", echoes.formatted(5_000));
+        brake.look(busyTunnels(1), FloodBrake.LOOK_MILLIS);
+        assertThat(brake.slowed()).containsExactly(IpAddress.parse("100.71.0.12"));
+
+        node.exec("nft flush set inet selvedge others4");
+        peer.exec("bash", echoes.formatted(10 * FloodBrake.PACKETS_PER_SECOND));
+        brake.look(busyTunnels(1), 2 * FloodBrake.CALM_MILLIS);
+        assertThat(brake.slowed()).as("it goes on").isNotEmpty();
+        brake.look(busyTunnels(1), 4 * FloodBrake.CALM_MILLIS);
+        assertThat(brake.slowed()).isEmpty();
+    }
+
     private static Supplier<Map<IpAddress, List<Association.Child>>> busyTunnels(int look) {
         Function<String, List<Association.Child>> child =
                 spi ->

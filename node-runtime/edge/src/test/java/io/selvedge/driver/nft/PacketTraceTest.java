@@ -65,9 +65,12 @@ class PacketTraceTest {
                         """
                         trace id 7 netdev guard in packet: iif "eth0" ip saddr 203.0.113.7 ip daddr 192.0.2.1 ip protocol udp udp sport 61000 udp dport 4500 udp length 40
                         trace id 7 netdev guard in policy drop
+                        trace id 8 inet selvedge ike packet: iif "eth0" ip saddr 203.0.113.8 ip daddr 192.0.2.1 ip protocol udp udp sport 61000 udp dport 4500 udp length 90
+                        trace id 8 inet selvedge ike_waiting rule meta mark @waiting drop (verdict drop)
                         """
                                 .lines()
                                 .toList());
+        assertThat(trails.ike().values()).hasSize(2).allMatch(trail -> trail.dropped() != null);
         assertThat(trails.droppedIke())
                 .containsOnly(
                         Map.entry(

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.nft;
+
+import io.selvedge.plan.FilterResource.Skeleton;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.SequencedMap;
+import java.util.function.Function;
+
+/**
+ * The part of {@link NftRules} that finds who sends faster than any honest node. A set that is full
+ * ends its rule, so whom it has no room for passes, or has no name.
+ */
+final class FloodRules {
+    private FloodRules() {}
+
+    /** Their lines, by their names. */
+    static SequencedMap<String, List<String>> chains(Skeleton skeleton) {
+        var chains = new LinkedHashMap<String, List<String>>();
+        chains.put(
+                "flood",
+                List.of(
+                        "update @%s4 { ip saddr counter }".formatted(SenderLimit.EXCEEDED),
+                        "update @%s6 { ip6 saddr counter }".formatted(SenderLimit.EXCEEDED),
+                        "counter name \"flood_dropped\" drop"));
+        var floods = new ArrayList<String>();
+        NftRules.families(rule("udp dport " + skeleton.controlPort(), SenderLimit.GOSSIP), floods);
+        NftRules.families(rule("udp dport " + skeleton.gatewayPort(), SenderLimit.REPORTS), floods);
+        chains.put("floods", floods);
+        if (skeleton.isHub()) {
+            chains.put("others", others(skeleton));
+            chains.put("ike_answers", ike(IkeLimit::ofAnswers));
+            chains.put(IkeLimit.CHAIN, IkeLimit.WAITING);
+            chains.put("ike_requests", ike(IkeLimit::ofRequests));
+            // After the host's firewall, which may go by marks.
+            chains.put(
+                    "ike",
+                    List.of(
+                            "type filter hook input priority filter + 200; policy accept;",
+                            IkeLimit.ike("dport") + " goto ike_requests"));
+        }
+        return chains;
+    }
+
+    private static List<String> others(Skeleton skeleton) {
+        var lines = new ArrayList<String>();
+        lines.add(
+                "udp dport { %d, %d } return"
+                        .formatted(skeleton.controlPort(), skeleton.gatewayPort()));
+        lines.add("ct direction reply return");
+        for (var node : skeleton.unpaced()) {
+            lines.add("ip%s saddr %s return".formatted(node.isV6() ? "6" : "", node));
+        }
+        NftRules.families(rule("", SenderLimit.OTHERS).strip(), lines);
+        return lines;
+    }
+
+    private static List<String> ike(Function<IkeLimit, String> rule) {
+        var lines = new ArrayList<String>();
+        for (var limit : IkeLimit.values()) {
+            NftRules.families(rule.apply(limit), lines);
+        }
+        return lines;
+    }
+
+    private static String rule(String packets, SenderLimit limit) {
+        return "%s IP saddr @fabricN IP daddr @fabricN update @%sN { IP saddr limit rate over %d/second burst %d packets } goto flood"
+                .formatted(packets, limit.set(), SenderLimit.PER_SECOND, limit.burst());
+    }
+}
