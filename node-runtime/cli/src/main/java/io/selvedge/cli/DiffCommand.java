@@ -2,14 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.command.CommandException;
 import io.selvedge.command.ExitCode;
 import io.selvedge.command.OutputOption;
 import io.selvedge.command.Table;
 import io.selvedge.rollout.Draft;
 import io.selvedge.whatif.Forecast;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -21,7 +19,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** {@code selvedge diff}. */
@@ -37,17 +34,7 @@ final class DiffCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
     @Mixin private ManifestsOptions manifests = new ManifestsOptions();
 
-    @Parameters(
-            arity = "0..1",
-            paramLabel = "PATH",
-            description = "What would be applied: a file, a folder of such, or -.")
-    private @Nullable Path path;
-
-    @Option(
-            names = {"-f", "--file"},
-            paramLabel = "PATH",
-            description = "The same, as apply has it.")
-    private @Nullable Path file;
+    @Mixin private PathArgument named = new PathArgument();
 
     @Option(
             names = "--delete",
@@ -59,11 +46,8 @@ final class DiffCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        if (path != null && file != null) {
-            throw new CommandException(
-                    ExitCode.USAGE, "name one file or folder, with -f or without");
-        }
-        var draft = Draft.of(manifests.place(), path == null ? file : path, delete);
+
+        var draft = Draft.of(manifests.place(), named.get(), delete);
         var forecast = draft.forecast();
         var notes = draft.notes().stream().map("! %s\n"::formatted).collect(Collectors.joining());
         output.print(

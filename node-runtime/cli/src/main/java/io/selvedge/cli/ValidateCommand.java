@@ -7,13 +7,10 @@ import io.selvedge.command.ExitCode;
 import io.selvedge.rollout.Draft;
 import io.selvedge.rollout.Validation;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** {@code selvedge validate}. */
@@ -21,7 +18,7 @@ import picocli.CommandLine.Spec;
         name = "validate",
         description = {
             "Say what is wrong in manifests, each with its file, line, field and fix, and end with 1.",
-            "With --config or --lab they are held against all that the authority has."
+            "With --config or --lab they are held against all that the authority has; without a PATH, that is what is checked."
         },
         footer = {
             "  selvedge validate examples/demo",
@@ -31,11 +28,7 @@ final class ValidateCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
     @Mixin private ManifestsOptions manifests = new ManifestsOptions();
 
-    @Parameters(
-            arity = "0..1",
-            paramLabel = "PATH",
-            description = "A file, a folder, or -; without it, what the authority reads now.")
-    private @Nullable Path path;
+    @Mixin private PathArgument named = new PathArgument();
 
     @Override
     public Integer call() throws IOException {
@@ -50,6 +43,7 @@ final class ValidateCommand implements Callable<Integer> {
     }
 
     private Validation validation() throws IOException {
+        var path = named.get();
         if (path == null) {
             return Validation.of(manifests.place());
         }

@@ -168,6 +168,7 @@ class ManifestsCommandsTest {
 
         assertThat(execute("validate", file.toString())).isZero();
         assertThat(run("validate")).isZero();
+        assertThat(run("validate", "-f", file.toString())).isEqualTo(ExitCode.FAILED.code());
         assertThat(run("validate", file.toString())).isEqualTo(ExitCode.FAILED.code());
         assertThat(out.toString())
                 .isEqualTo(

@@ -247,7 +247,10 @@ public record YamlField(String file, String path, Node node) {
                     case SequenceNode _ -> "a list";
                     case ScalarNode scalar when scalar.getTag().equals(Tag.STR) -> "text";
                     case ScalarNode scalar when isNull() -> "nothing";
-                    case ScalarNode scalar -> "'" + scalar.getValue() + "', which is not text";
+                    case ScalarNode scalar ->
+                            "'"
+                                    + scalar.getValue()
+                                    + (wanted.equals("text") ? "', which is not text" : "'");
                     default -> "something else";
                 };
         String fix = wanted.equals("text") ? "put it in quotes" : "write it as " + wanted;
