@@ -23,7 +23,7 @@ enum IkeLimit {
 
     INFORMATIONAL(37, 1_200, 64);
 
-    /** Our daemons repeat a request after 1 and 2.4 s, and give up after some 20. */
+    /** Our daemons repeat a request after 1 and 2.4 s, and a node begins anew after some 5. */
     static final int WAIT_SECONDS = 2;
 
     static final int REMEMBERED_SECONDS = 30;
