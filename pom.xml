@@ -33,6 +33,8 @@
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <test.forks>2</test.forks>
+    <!-- Selects tests by JUnit tag expression. ./selvedge test sets it; see TESTING.md. -->
+    <test.groups>any() | none()</test.groups>
     <!-- Most tests end before a second compiler has paid; where worlds are simulated, it does. -->
     <test.compilers>-XX:TieredStopAtLevel=1</test.compilers>
     <test.classes>${project.build.directory}/test-classes</test.classes>
@@ -161,6 +163,11 @@
       <dependency>
         <groupId>io.selvedge</groupId>
         <artifactId>postgres</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.selvedge</groupId>
+        <artifactId>testkit</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -475,6 +482,7 @@
           <configuration>
             <trimStackTrace>true</trimStackTrace>
             <forkCount>2</forkCount>
+            <groups>${test.groups}</groups>
           </configuration>
           <executions>
             <execution>
@@ -521,29 +529,10 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <version>3.16.0</version>
         <configuration>
-          <showWarnings>true</showWarnings>
           <compilerArgs>
-            <arg>-Xlint:all,-processing,-serial,-classfile</arg>
-            <arg>-Werror</arg>
             <!-- Else a JVM makes classes for each shape of concatenation, at each start. -->
             <arg>-XDstringConcat=inline</arg>
-            <arg>-XDcompilePolicy=simple</arg>
-            <arg>--should-stop=ifError=FLOW</arg>
-            <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-            <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true</arg>
           </compilerArgs>
-          <annotationProcessorPaths>
-            <path>
-              <groupId>com.google.errorprone</groupId>
-              <artifactId>error_prone_core</artifactId>
-              <version>${errorprone.version}</version>
-            </path>
-            <path>
-              <groupId>com.uber.nullaway</groupId>
-              <artifactId>nullaway</artifactId>
-              <version>${nullaway.version}</version>
-            </path>
-          </annotationProcessorPaths>
         </configuration>
         <executions>
           <execution>
@@ -562,6 +551,7 @@
           <trimStackTrace>true</trimStackTrace>
           <!-- Many tests wait for clusters, databases and clocks, and others compute meanwhile. -->
           <forkCount>${test.forks}</forkCount>
+          <groups>${test.groups}</groups>
           <systemPropertyVariables>
             <jqwik.database>${project.build.directory}/jqwik-${surefire.forkNumber}</jqwik.database>
           </systemPropertyVariables>
@@ -572,31 +562,91 @@
           </includes>
         </configuration>
       </plugin>
-      <plugin>
-        <groupId>com.diffplug.spotless</groupId>
-        <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.11.0</version>
-        <configuration>
-          <java>
-            <googleJavaFormat>
-              <version>${google-java-format.version}</version>
-              <style>AOSP</style>
-            </googleJavaFormat>
-            <removeUnusedImports/>
-            <licenseHeader>
-              <content>// SPDX-License-Identifier: Apache-2.0
-// Copyright the Selvedge authors
-</content>
-            </licenseHeader>
-          </java>
-        </configuration>
-        <executions>
-          <execution>
-            <phase>process-sources</phase>
-            <goals><goal>check</goal></goals>
-          </execution>
-        </executions>
-      </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- Static checks: compiler warnings, Error Prone, NullAway and the formatter are errors. -->
+      <id>checks</id>
+      <activation><property><name>!quick</name></property></activation>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <showWarnings>true</showWarnings>
+              <compilerArgs combine.children="append">
+                <arg>-Xlint:all,-processing,-serial,-classfile</arg>
+                <arg>-Werror</arg>
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true</arg>
+              </compilerArgs>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${errorprone.version}</version>
+                </path>
+                <path>
+                  <groupId>com.uber.nullaway</groupId>
+                  <artifactId>nullaway</artifactId>
+                  <version>${nullaway.version}</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
+          </plugin>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <version>3.11.0</version>
+            <configuration>
+              <java>
+                <googleJavaFormat>
+                  <version>${google-java-format.version}</version>
+                  <style>AOSP</style>
+                </googleJavaFormat>
+                <removeUnusedImports/>
+                <licenseHeader>
+                  <content>// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+</content>
+                </licenseHeader>
+              </java>
+            </configuration>
+            <executions>
+              <execution>
+                <phase>process-sources</phase>
+                <goals><goal>check</goal></goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!--
+        A build for running (-Dquick) has no static checks. It writes to its own directory, so that
+        a checked build never takes unchecked classes for up to date. The path ends in "target",
+        because ArchUnit recognizes test classes by "target/test-classes".
+      -->
+      <id>quick</id>
+      <activation><property><name>quick</name></property></activation>
+      <properties><enforcer.skip>true</enforcer.skip></properties>
+      <build><directory>${project.basedir}/target/quick/target</directory></build>
+    </profile>
+    <profile>
+      <!-- Every module with tests gets the test kit, which fixes the seed of its properties. -->
+      <id>testkit</id>
+      <activation>
+        <property><name>!maven.test.skip</name></property>
+        <file><exists>${basedir}/src/test/java</exists></file>
+      </activation>
+      <dependencies>
+        <dependency><groupId>io.selvedge</groupId><artifactId>testkit</artifactId><scope>test</scope></dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

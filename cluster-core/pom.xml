@@ -100,6 +100,9 @@
                 <argument>${bench}</argument>
               </arguments>
             </configuration>
+            <executions>
+              <execution><phase>process-test-classes</phase><goals><goal>exec</goal></goals></execution>
+            </executions>
           </plugin>
         </plugins>
       </build>

@@ -43,6 +43,7 @@ promise() { "${@:2}" || { echo "BROKEN: $1"; broken=1; }; }
 
 type qemu-system-x86_64 mmdebstrap tcpdump >/dev/null ||
   apt-get install -qq -y --no-install-recommends qemu-system-x86 mmdebstrap tcpdump >/dev/null
+./selvedge build
 ./selvedge enrol root --to "$work/root" >/dev/null
 ./selvedge enrol authority --fabric beijing --root "$work/root" --to "$work/authority" >/dev/null
 ./selvedge enrol node --authority "$work/authority" --manifests examples/demo --to "$work/nodes" >/dev/null

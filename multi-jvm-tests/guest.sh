@@ -8,7 +8,7 @@ trap 'rm -rf "$work"' EXIT
 
 type qemu-system-x86_64 mmdebstrap >/dev/null 2>&1 ||
   apt-get install -qq -y --no-install-recommends qemu-system-x86 mmdebstrap >/dev/null
-./selvedge version >/dev/null
+./selvedge build
 mmdebstrap --quiet --variant=minbase --include=linux-image-cloud-amd64,nftables,iptables,iproute2,iputils-ping,fping,procps,socat \
   --include=charon-systemd,libcharon-extra-plugins,libstrongswan-standard-plugins,containernetworking-plugins bookworm "$machine"
 cp -a target/dist "$machine/opt/selvedge"

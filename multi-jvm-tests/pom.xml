@@ -17,6 +17,7 @@
   <description>Many nodes on one machine: simulated, in a laboratory, and under test</description>
 
   <modules>
+    <module>testkit</module>
     <module>postgres</module>
     <module>simulator</module>
     <module>lab</module>

@@ -16,7 +16,9 @@ direct() { [[ "$(lab status)" != *relay* ]]; }
 build_of() {
   local folder="${XDG_CACHE_HOME:-$HOME/.cache}/selvedge/release-$(git rev-parse --short=8 "$1")"
   [ -e "$folder/selvedge" ] || { mkdir -p "$folder" && git archive "$1" | tar -x -C "$folder"; }
-  "$folder/selvedge" help >/dev/null && echo "$folder"
+  "$folder/selvedge" version >/dev/null || return
+  "$folder/selvedge" build &>/dev/null || true # An older launcher has recorded all archives by now, and rejects this command.
+  echo "$folder"
 }
 
 pingers=()

@@ -17,6 +17,10 @@
 
   <properties>
     <test.compilers>-XX:+TieredCompilation</test.compilers>
+    <!-- Labs that run at the same time. The full level has two, which fill two cores. -->
+    <lab.forks>1</lab.forks>
+    <!-- The class archives to record first. The default level has none, like a first demo. -->
+    <lab.archives/>
   </properties>
 
   <dependencies>
@@ -51,7 +55,7 @@
             <goals><goal>exec</goal></goals>
             <configuration>
               <executable>${maven.multiModuleProjectDirectory}/selvedge</executable>
-              <arguments><argument>stage</argument></arguments>
+              <arguments><argument>stage</argument><argument>${project.build.directory}</argument><argument>${lab.archives}</argument></arguments>
             </configuration>
           </execution>
         </executions>
@@ -72,21 +76,23 @@
             <dependency>io.selvedge:cloud:test-jar</dependency>
             <dependency>io.selvedge:simulator:test-jar</dependency>
           </dependenciesToScan>
-          <!-- Two fill two cores; a third only makes all wait, up to fifty for one processor. -->
-          <!-- Simulated worlds compute, and laboratories wait: so they begin together. -->
+          <!-- With two forks, the simulator, which computes, starts beside labs, which mostly wait. -->
           <runOrder>reversealphabetical</runOrder>
         </configuration>
         <executions>
           <execution>
             <id>default</id>
-            <configuration><excludedGroups>alone</excludedGroups></configuration>
+            <configuration>
+              <excludedGroups>alone</excludedGroups>
+              <forkCount>${lab.forks}</forkCount>
+            </configuration>
           </execution>
           <execution>
             <!-- What fills the machine by itself, and holds nodes to the clock. -->
             <id>alone</id>
             <goals><goal>integration-test</goal></goals>
             <configuration>
-              <groups>alone</groups>
+              <groups>alone &amp; (${test.groups})</groups>
               <forkCount>1</forkCount>
             </configuration>
           </execution>

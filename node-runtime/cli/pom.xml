@@ -25,6 +25,7 @@
     <dependency><groupId>io.selvedge</groupId><artifactId>simulator</artifactId></dependency>
     <dependency><groupId>io.selvedge</groupId><artifactId>lab</artifactId></dependency>
     <dependency><groupId>io.selvedge</groupId><artifactId>postgres</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.networknt</groupId><artifactId>json-schema-validator</artifactId><scope>test</scope></dependency>
   </dependencies>
 
@@ -87,6 +88,7 @@
                   <arg pathref="maven.plugin.classpath"/>
                   <arg value="${project.basedir}/src/build/LeanLibraries.java"/>
                   <arg value="${project.build.directory}/staged"/>
+                  <arg value="${project.basedir}/src/build/LeanLibraries.java"/>
                 </exec>
                 <copy file="${project.build.directory}/${project.build.finalName}.jar" todir="${project.build.directory}/staged" overwrite="true"/>
                 <path id="own"><fileset dir="${project.build.directory}/staged" includes="*-${project.version}.jar"/></path>

@@ -36,14 +36,33 @@ void main(String[] args) throws IOException {
         }
         signed.forEach(jar -> names.add(jar.getFileName().toString()));
     }
-    for (var name : names) {
-        try (var files = FileSystems.newFileSystem(folder.resolve(name));
+    var markers = Files.createDirectories(folder.resolveSibling("lean"));
+    var program = Files.getLastModifiedTime(Path.of(args[1]));
+    names.parallelStream().forEach(name -> shorten(folder.resolve(name), markers.resolve(name), program));
+}
+
+/** Shortens a jar, unless its marker shows that this version of the program has done so. */
+static void shorten(Path jar, Path marker, FileTime program) {
+    try {
+        if (Files.exists(marker)
+                && Files.getLastModifiedTime(marker).compareTo(program) > 0
+                && Files.readString(marker).equals(identity(jar))) {
+            return;
+        }
+        try (var files = FileSystems.newFileSystem(jar);
                 var all = Files.walk(files.getPath("/"))) {
             for (var file : all.filter(Files::isRegularFile).toList()) {
                 shorten(file);
             }
         }
+        Files.writeString(marker, identity(jar));
+    } catch (IOException failed) {
+        throw new UncheckedIOException(jar.toString(), failed);
     }
+}
+
+static String identity(Path jar) throws IOException {
+    return Files.size(jar) + " " + Files.getLastModifiedTime(jar);
 }
 
 static List<String> classPath(Path jar) throws IOException {

@@ -18,10 +18,12 @@ import java.time.Duration;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes that ask each other over real TLS on loopback. */
+@Tag("cluster")
 class AnswersIT {
     @TempDir private Path folder;
     private TestNodes nodes;

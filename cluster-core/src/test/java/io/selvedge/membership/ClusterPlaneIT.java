@@ -20,10 +20,12 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real TLS between planes on loopback; the deadlines are generous because machines are busy. */
+@Tag("cluster")
 class ClusterPlaneIT {
     private static final List<IpAddress> CLOUD = List.of(CLOUD1);
     private static final List<IpAddress> EDGES = List.of(EDGE1, EDGE2);

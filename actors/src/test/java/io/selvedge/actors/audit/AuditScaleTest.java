@@ -21,6 +21,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * How long answers take among many events: ten thousand in CI, as many as {@code -Daudit.events}
  * says elsewhere (docs/benchmarks.md). A tenth of the nodes and tunnels have most of the past.
  */
+@Tag("slow")
 class AuditScaleTest {
     private static final int EVENTS = Integer.getInteger("audit.events", 10_000);
     private static final int NODES = 1_000;

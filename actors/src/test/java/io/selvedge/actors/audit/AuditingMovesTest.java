@@ -23,11 +23,13 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Set;
 import java.util.stream.StreamSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Projections are dealt over cloud nodes, and go on elsewhere when one is gone. */
+@Tag("slow")
 class AuditingMovesTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final int ENTITIES = 8;

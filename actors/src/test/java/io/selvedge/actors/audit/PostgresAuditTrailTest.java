@@ -7,8 +7,10 @@ import io.selvedge.actors.persistence.TestJournals;
 import io.selvedge.postgres.PostgresServer;
 import java.io.IOException;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+@Tag("postgres")
 class PostgresAuditTrailTest extends JdbcAuditTrailContract {
     @RegisterExtension static final PostgresServer POSTGRES = new PostgresServer();
 

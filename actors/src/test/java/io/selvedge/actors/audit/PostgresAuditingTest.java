@@ -10,8 +10,10 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+@Tag("postgres")
 class PostgresAuditingTest extends AuditingContract {
     @RegisterExtension static final PostgresServer POSTGRES = new PostgresServer();
 

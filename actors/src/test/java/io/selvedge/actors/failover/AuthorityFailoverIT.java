@@ -25,6 +25,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  * the one where the Cluster lives first. With {@code -Dselvedge.failover.all=true} each of these
  * befalls each node.
  */
+@Tag("cluster")
 class AuthorityFailoverIT {
     private static final int PROMISED_SECONDS = 25;
 

@@ -14,10 +14,12 @@ import java.sql.SQLException;
 import java.util.Set;
 import java.util.concurrent.Executors;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("postgres")
 class PostgresJournalTest extends JournalContract {
     @RegisterExtension static final PostgresServer POSTGRES = new PostgresServer();
 

@@ -9,9 +9,11 @@ import io.selvedge.postgres.PostgresServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+@Tag("postgres")
 class PostgresToH2BackupTest extends BackupContract {
     @RegisterExtension static final PostgresServer POSTGRES = new PostgresServer();
 

@@ -16,11 +16,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three cloud nodes with a PostgreSQL, one of which is cut off, ends, and comes back. */
+@Tag("slow")
 class FailoverTest {
     private static final int PROMISED_SECONDS = 25;
     private static final Duration ASK = Duration.ofSeconds(2);

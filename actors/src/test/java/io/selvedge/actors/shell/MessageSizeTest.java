@@ -55,9 +55,11 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What cloud nodes tell each other fits a frame of Artery, in a fabric of ten thousand nodes. */
+@Tag("slow")
 class MessageSizeTest {
     private static final int NODES = 10_000;
     private static final int TOGETHER = 100;

@@ -48,6 +48,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -56,6 +57,7 @@ import org.junit.jupiter.api.io.TempDir;
  * How soon all Node entities are there again after their only cloud node started, unasked: two
  * hundred in CI, as many as {@code -Drecovery.nodes} says elsewhere (docs/benchmarks.md).
  */
+@Tag("slow")
 class RecoveryScaleTest {
     private static final int NODES = Integer.getInteger("recovery.nodes", 200);
     private static final Duration PATIENCE = Duration.ofMinutes(5);

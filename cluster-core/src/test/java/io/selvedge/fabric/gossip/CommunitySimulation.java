@@ -16,9 +16,11 @@ import io.selvedge.wire.RecordCodec;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A community of a hundred at ten sites, and two hubs, over a network that loses one in twenty. */
+@Tag("slow")
 class CommunitySimulation {
     private static final int MEMBERS = 100;
     private static final int CHANGES = 8;

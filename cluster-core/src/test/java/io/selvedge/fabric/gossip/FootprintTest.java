@@ -14,9 +14,11 @@ import io.selvedge.model.Version;
 import io.selvedge.wire.RecordCodec;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What the index of an edge in a community of a hundred takes of the heap, bodies on disk. */
+@Tag("slow")
 class FootprintTest {
     private static final int SETS = 500;
     private static final int SCOPES = 110;

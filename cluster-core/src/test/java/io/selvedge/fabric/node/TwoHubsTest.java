@@ -30,6 +30,7 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -38,6 +39,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * I4: the authority (0) and a second connector (1) tell each other all that there is to tell, and
  * take no flood of records.
  */
+@Tag("slow")
 class TwoHubsTest {
     private static final Signer AUTHORITY = TestKeys.signer(100);
     private static final int NODES = Integer.getInteger("selvedge.nodes", 600);

@@ -14,11 +14,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The example beside Flannel, with a second connector. */
+@Tag("lab")
 class AgentsFollowIT {
     private static final Duration SOON = Duration.ofSeconds(12);
     private static final Duration PATIENCE = Duration.ofMinutes(2);

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Cut;
 import io.selvedge.lab.NodeAnswer;
+import io.selvedge.testkit.ResetAfterFailure;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -27,8 +28,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -37,6 +40,8 @@ import org.junit.jupiter.api.io.TempDir;
  * all that they say to each other goes by. Needs root.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("lab")
+@ExtendWith(ResetAfterFailure.class)
 class AuditIT {
     private static final Duration SOON = Duration.ofSeconds(60);
     private static final Duration LATER = Duration.ofSeconds(90);
@@ -48,7 +53,7 @@ class AuditIT {
     @TempDir private static Path folder = Path.of("");
 
     @BeforeAll
-    static void up(@TempDir Path manifests) throws IOException {
+    static void up(@TempDir Path manifests) throws IOException, InterruptedException {
         for (var name : List.of("lab.yaml", "communities.yaml", "fabric.yaml", "nodes.yaml")) {
             Files.copy(LabUnderTest.examples().resolve(name), manifests.resolve(name));
         }
@@ -58,9 +63,13 @@ class AuditIT {
                 StandardOpenOption.APPEND);
         fabric = LabUnderTest.up("audit", manifests);
         fabric.awaitCalm();
+        // Tests that restore a backup need one of this lab, with the tunnel edge1-edge4 in it.
+        assertThat(Await.until(LATER, () -> isShown("edge1", "edge4"))).isTrue();
+        Files.deleteIfExists(folder.resolve("backup.jsonl.gz"));
+        backup("export");
     }
 
-    /** Lest one failure be that of all that follow. */
+    /** Undoes the cuts and the stopped authority that an earlier test left. */
     @BeforeEach
     void mend() {
         fabric.lab().healAll();
@@ -134,6 +143,7 @@ class AuditIT {
     @Test
     @Order(3)
     void aBackupComesBackAboveWhatTheFabricHolds() throws Exception {
+        Files.delete(folder.resolve("backup.jsonl.gz"));
         assertThat(backup("export")).contains("read again and whole");
         var before = fabric.operations();
         restore();
@@ -154,10 +164,7 @@ class AuditIT {
                 .as("the authority knows what was wanted before")
                 .isTrue();
         var former = wanted();
-        var file = folder.resolve("communities.yaml");
-        var text = Files.readString(LabUnderTest.examples().resolve("communities.yaml"));
-        Files.writeString(file, text.replace(", beijing.edge4]\n---", "]\n---"));
-        fabric.lab().applyManifests(file);
+        removeEdge4FromLine1();
         assertThat(Await.until(SOON, () -> !wanted().equals(former))).isTrue();
         var change = wanted();
         assertThat(Await.until(LATER, () -> untimed(change).isEmpty()))
@@ -171,6 +178,8 @@ class AuditIT {
     @Test
     @Order(5)
     void aTunnelOfABackupThatNoProcessRemembersIsNotShown() throws Exception {
+        removeEdge4FromLine1();
+        assertThat(Await.until(LATER, () -> !isShown("edge1", "edge4"))).isTrue();
         assertThat(
                         Await.until(
                                 LATER,
@@ -266,6 +275,13 @@ class AuditIT {
                 .isTrue();
     }
 
+    private static void removeEdge4FromLine1() throws IOException {
+        var file = folder.resolve("communities.yaml");
+        var text = Files.readString(LabUnderTest.examples().resolve("communities.yaml"));
+        Files.writeString(file, text.replace(", beijing.edge4]\n---", "]\n---"));
+        fabric.lab().applyManifests(file);
+    }
+
     private static String latestChange() {
         return String.valueOf(
                 ((Map<?, ?>) Objects.requireNonNull(body("convergence").get("change"))).get("id"));
@@ -276,7 +292,7 @@ class AuditIT {
                 .contains("\"low\":\"%s\",\"high\":\"%s\"".formatted(low, high));
     }
 
-    private String backup(String verb) throws IOException, InterruptedException {
+    private static String backup(String verb) throws IOException, InterruptedException {
         var config = fabric.lab().files().resolve("nodes/cloud1/node.conf");
         return selvedge(
                 "authority",
@@ -327,7 +343,7 @@ class AuditIT {
         }
     }
 
-    private String selvedge(String... arguments) throws IOException, InterruptedException {
+    private static String selvedge(String... arguments) throws IOException, InterruptedException {
         var forked = ForkedSelvedge.start(folder.resolve("said"), arguments);
         assertThat(forked.process().waitFor(60, TimeUnit.SECONDS)).isTrue();
         assertThat(forked.process().exitValue()).as(forked.said()).isZero();

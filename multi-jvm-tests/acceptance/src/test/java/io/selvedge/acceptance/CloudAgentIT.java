@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A cloud whose pods are another CNI's (N2, N8, N18); {@code -Dcloud=calico} tries the other
  * example. Needs root.
  */
+@Tag("lab")
 class CloudAgentIT {
 
     private static final Duration SOON = Duration.ofSeconds(90);

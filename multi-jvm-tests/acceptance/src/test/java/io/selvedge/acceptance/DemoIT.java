@@ -16,10 +16,12 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code selvedge demo} as a newcomer runs it, to its end and not. Needs root. */
+@Tag("demo")
 class DemoIT {
     private static final Path LAB = Path.of("/run/selvedge-lab/demo");
 

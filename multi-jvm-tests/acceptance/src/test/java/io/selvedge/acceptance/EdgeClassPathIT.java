@@ -11,9 +11,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.jar.Attributes;
 import java.util.jar.JarFile;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What an edge can load at all: the jars that {@code edge.jar} names, and no others. */
+@Tag("packaging")
 class EdgeClassPathIT {
     private static final Path DIST = Path.of(System.getProperty("selvedge.dist"));
 

@@ -22,9 +22,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** N8: from the records of ten thousand edges to the kernel of a cloud agent. */
+@Tag("kernel")
 class EdgeRoutesNetnsIT {
 
     private static final int EDGES = 10_000;

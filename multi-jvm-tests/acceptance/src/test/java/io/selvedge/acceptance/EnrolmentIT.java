@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Two machines, and nothing but {@code selvedge enrol} and {@code selvedge node}: no lab is there.
  * Needs root.
  */
+@Tag("lab")
 class EnrolmentIT {
     private static final Duration PATIENCE = Duration.ofSeconds(150);
     private static final String PREFIX = "selvenrol" + ProcessHandle.current().pid();

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Cut;
 import io.selvedge.lab.Pinger;
+import io.selvedge.testkit.ResetAfterFailure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,8 +17,10 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -25,6 +28,8 @@ import org.junit.jupiter.api.io.TempDir;
  * connector has no IPv6 itself (N10). Needs root.
  */
 @TestMethodOrder(MethodOrderer.MethodName.class)
+@Tag("lab")
+@ExtendWith(ResetAfterFailure.class)
 class FamiliesIT {
     private static final Duration SOON = Duration.ofSeconds(150);
 

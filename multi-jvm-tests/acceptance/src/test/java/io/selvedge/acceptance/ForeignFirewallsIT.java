@@ -8,11 +8,13 @@ import io.selvedge.lab.Await;
 import io.selvedge.lab.Cut;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the firewall of another drops is named, and nobody says that it carries. */
+@Tag("lab")
 class ForeignFirewallsIT extends HostileHost {
     /** How often TCP is tried with a peer whose pings are answered. */
     private static final Duration TCP_TRIED = Duration.ofMinutes(2);

@@ -35,12 +35,14 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * O5, O7, O8, K4: a release's life, from the README's commands to its uninstall, with the real
  * images on real kubelets. edge3 is FabEdge's at first. Needs root.
  */
+@Tag("kubernetes")
 class HelmIT {
     private static final Duration PATIENCE = Duration.ofMinutes(4);
     private static final Path FABEDGE = Path.of("src/test/resources/fabedge").toAbsolutePath();

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Exec;
 import io.selvedge.lab.NodeAnswer;
+import io.selvedge.testkit.ResetAfterFailure;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -18,10 +19,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The demo's lab, to whose hosts a test does what their other inhabitants might. Needs root. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.MethodName.class)
+@ExtendWith(ResetAfterFailure.class)
 abstract class HostileHost {
     /** The promise is 5 s on a machine of its own; here many nodes and tests share two cores. */
     static final Duration HEALED = Duration.ofSeconds(15);
@@ -40,6 +43,7 @@ abstract class HostileHost {
     @BeforeAll
     void up() {
         fabric = LabUnderTest.up(name());
+        inClear = 0;
     }
 
     @AfterAll

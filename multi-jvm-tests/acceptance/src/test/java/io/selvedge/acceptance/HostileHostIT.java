@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * What a host's other inhabitants do to a node: network managers, VPNs, daemons. What is ours is
  * healed within seconds; what is theirs is named. Needs root.
  */
+@Tag("lab")
 class HostileHostIT extends HostileHost {
     private static final int DOWNLOAD = 100_000;
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Cut;
+import io.selvedge.testkit.ResetAfterFailure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,20 +18,26 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two connectors that share their tunnels out, and two edges that only a relay joins (Q3). */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("lab")
+@ExtendWith(ResetAfterFailure.class)
 class IkeWorkersIT {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final Path EXAMPLE = LabUnderTest.checkout().resolve("examples/standby");
     private static final List<String> CONNECTORS = List.of("cloud1", "cloud2");
     private static final String MAIN = "ipsec0";
     private static final String WORKER = "ipsec[1-8]";
+
+    @TempDir private Path folder;
 
     private LabUnderTest fabric;
 
@@ -48,16 +55,10 @@ class IkeWorkersIT {
 
     @Test
     @Order(1)
-    void edgesMoveToTheirWorkers(@TempDir Path folder) throws IOException {
+    void edgesMoveToTheirWorkers() throws IOException {
         awaitCarried(MAIN, MAIN);
         try (var pinger = fabric.ping("edge1", "edge2")) {
-            fabric.lab()
-                    .applyManifests(
-                            Files.writeString(
-                                    folder.resolve("fabric.yaml"),
-                                    Files.readString(EXAMPLE.resolve("fabric.yaml"))
-                                            + "  connectorWorkers: true\n"));
-            awaitCarried(WORKER, WORKER);
+            enableWorkers();
             fabric.figure("switched on: " + LabUnderTest.stop(pinger));
         }
         assertThat(device("cloud1", "edge1")).isNotEqualTo(device("cloud1", "edge2"));
@@ -66,6 +67,7 @@ class IkeWorkersIT {
     @Test
     @Order(2)
     void oneThatDiesIsReplacedAndAllOutliveTheirNode() throws IOException {
+        enableWorkers();
         var name = device("cloud2", "edge1").replace("ipsec", "ike-");
         var dead = fabric.daemon("cloud2", name);
         dead.destroyForcibly();
@@ -81,7 +83,8 @@ class IkeWorkersIT {
 
     @Test
     @Order(3)
-    void anEdgeWhoseFirewallHidesThemTakesTheMainDaemonsMeanwhile() {
+    void anEdgeWhoseFirewallHidesThemTakesTheMainDaemonsMeanwhile() throws IOException {
+        enableWorkers();
         fabric.run(
                 "edge1",
                 "nft",
@@ -96,7 +99,8 @@ class IkeWorkersIT {
 
     @Test
     @Order(4)
-    void switchedOffTheyLeaveNothingAndStrandNobodyWhoWasAway() {
+    void switchedOffTheyLeaveNothingAndStrandNobodyWhoWasAway() throws IOException {
+        enableWorkers();
         fabric.lab().cut(Cut.of("edge2", null));
         fabric.lab().applyManifests(EXAMPLE.resolve("fabric.yaml"));
         until("all are gone", () -> CONNECTORS.stream().allMatch(this::hasNoWorker));
@@ -104,6 +108,13 @@ class IkeWorkersIT {
 
         awaitCarried(MAIN, MAIN);
         assertThat(CONNECTORS).allMatch(this::hasNoWorker);
+    }
+
+    /** Enables the workers if they are disabled, and waits until both edges use them. */
+    private void enableWorkers() throws IOException {
+        var text = Files.readString(EXAMPLE.resolve("fabric.yaml")) + "  connectorWorkers: true\n";
+        fabric.lab().applyManifests(Files.writeString(folder.resolve("fabric.yaml"), text));
+        awaitCarried(WORKER, WORKER);
     }
 
     private boolean hasNoWorker(String connector) {

@@ -14,6 +14,7 @@ import io.selvedge.lab.Jvm;
 import io.selvedge.lab.Lab;
 import io.selvedge.node.testing.JsonSchemas;
 import io.selvedge.pki.CertificateAuthority;
+import io.selvedge.testkit.ResetAfterFailure;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -39,8 +40,10 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -51,6 +54,8 @@ import org.w3c.dom.Element;
  * root.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("lab")
+@ExtendWith(ResetAfterFailure.class)
 class OperationsIT {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final Map<String, List<String>> BEFORE = new HashMap<>();

@@ -11,6 +11,7 @@ import io.selvedge.lab.NodeAnswer;
 import io.selvedge.lab.NodeProcess;
 import io.selvedge.lab.Outage;
 import io.selvedge.lab.Pinger;
+import io.selvedge.testkit.ResetAfterFailure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -38,6 +40,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("alone")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("lab")
+@ExtendWith(ResetAfterFailure.class)
 class PathsIT {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
@@ -48,11 +52,11 @@ class PathsIT {
     private static final Duration FORGIVEN = Duration.ofSeconds(7);
 
     /**
-     * Pings that a planned change may cost: a connector sends by a new child while the edge still
-     * works on the answer that brings it, on a crowded machine for a fifth of a second. The bench
-     * counts them on a quiet one.
+     * How many pings, sent 50 ms apart, a new tunnel may lose. The connector sends on the new
+     * CHILD_SA before the edge has installed it. This is a limit of the product; see "Packet loss
+     * when a tunnel is replaced" in docs/paths.md.
      */
-    static final int UNDER_WAY = 4;
+    static final int MAX_LOST_PER_NEW_TUNNEL = 4;
 
     /** By then the carrier's NAT has forgotten a mapping that nobody keeps. */
     private static final Duration FORGOTTEN = Duration.ofSeconds(35);
@@ -145,11 +149,13 @@ class PathsIT {
             until("edge1 is back", () -> carrier("edge1").equals(first));
             awaitCalm();
             Await.pass(FORGIVEN);
-            assertThat(Pinger.stop(pingers))
+            var reports = Pinger.stop(pingers);
+            fabric.figure(outage + ", return: " + reports);
+            assertThat(reports)
                     .allSatisfy(report ->
                             assertThat(report.lostAt())
                                     .as(() -> report + "\n" + decisions())
-                                    .hasSizeLessThanOrEqualTo(UNDER_WAY));
+                                    .hasSizeLessThanOrEqualTo(MAX_LOST_PER_NEW_TUNNEL));
         } finally {
             pingers.forEach(Pinger::close);
         }
@@ -296,6 +302,13 @@ class PathsIT {
     @Order(8)
     void r7_whatBothEndsSawOfAFailureIsInOneFile() {
         var flights = fabric.lab().files().resolve("nodes/edge1/data/flights").toString();
+        var failover = "edge1   terminate: .*silent, while another connector answers";
+        if (Exec.run(List.of("grep", "-rq", failover, flights), "").code() != 0) {
+            var first = carrier("edge1");
+            fabric.lab().cut(Cut.of("edge1", first));
+            until("edge1 has left " + first, () -> !carrier("edge1").equals(first));
+            fabric.lab().healAll();
+        }
         until(
                 "a file tells of both ends",
                 () ->
@@ -309,7 +322,7 @@ class PathsIT {
                                         .code()
                                 == 0);
         assertThat(Exec.must(List.of("grep", "-rh", "", flights), ""))
-                .containsPattern("edge1   terminate: .*silent, while another connector answers")
+                .containsPattern(failover)
                 .contains("packets: ");
     }
 

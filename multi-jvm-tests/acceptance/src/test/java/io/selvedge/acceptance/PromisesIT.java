@@ -9,6 +9,7 @@ import io.selvedge.lab.Cut;
 import io.selvedge.lab.PingReport;
 import io.selvedge.lab.Pinger;
 import io.selvedge.node.testing.JsonSchemas;
+import io.selvedge.testkit.ResetAfterFailure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,8 +27,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -35,6 +38,8 @@ import org.junit.jupiter.api.io.TempDir;
  * is calm; the last takes a node away for good. Needs root.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("lab")
+@ExtendWith(ResetAfterFailure.class)
 class PromisesIT {
     private static final Duration SOON = Duration.ofSeconds(60);
     private static final long RESIDENT_MIB_MAX = 200;

@@ -11,6 +11,7 @@ import io.selvedge.lab.Dig;
 import io.selvedge.lab.ServiceCall;
 import io.selvedge.lab.ServiceManifest;
 import io.selvedge.node.status.OperationLedger;
+import io.selvedge.testkit.ResetAfterFailure;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,8 +24,10 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -32,6 +35,8 @@ import org.junit.jupiter.api.io.TempDir;
  * D5, P4). Needs root.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("lab")
+@ExtendWith(ResetAfterFailure.class)
 class ServicesIT {
     private static final Duration SOON = Duration.ofSeconds(60);
     private static final String TILL = "10.96.0.10";
@@ -250,6 +255,7 @@ class ServicesIT {
     @Order(5)
     void aPodThatMovesInTheCutIsFollowedAndTheApiTakesOverWithoutAGap()
             throws IOException, InterruptedException {
+        fabric.lab().cut(Cut.of("plant-a", null));
         fabric.lab().mishaps().restart("edge2-a", "edge1", false);
         fabric.look();
         answers("edge2", DESK, "edge2-a");

@@ -21,9 +21,11 @@ import java.util.jar.JarFile;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The build rewrites our classes for a faster start: they do what they were compiled to do. */
+@Tag("packaging")
 class StagedJarsIT {
     private static final Path DIST = Path.of(System.getProperty("selvedge.dist"));
     private static final Map<Class<?>, List<?>> SAMPLES =

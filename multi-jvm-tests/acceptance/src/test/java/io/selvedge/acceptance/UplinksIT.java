@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Exec;
 import io.selvedge.lab.Pinger;
+import io.selvedge.testkit.ResetAfterFailure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,14 +22,18 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An edge with a second uplink that is metered, and one whose network turns to IPv6. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("lab")
+@ExtendWith(ResetAfterFailure.class)
 class UplinksIT {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final Path EXAMPLE = LabUnderTest.checkout().resolve("examples/standby");
@@ -84,7 +89,7 @@ class UplinksIT {
             fabric.figure("to another uplink and back: " + report);
             assertThat(report.lostAt())
                     .as(report.toString())
-                    .hasSizeLessThanOrEqualTo(2 * PathsIT.UNDER_WAY);
+                    .hasSizeLessThanOrEqualTo(2 * PathsIT.MAX_LOST_PER_NEW_TUNNEL);
         }
     }
 
@@ -151,6 +156,10 @@ class UplinksIT {
     @Test
     @Order(4)
     void n10_connectorsOfIpv4AreReachedByTheNat64ThatDnsTellsOf() throws IOException {
+        if (!fabric.run("edge2", "ip", "address", "show", "eth0").contains("2001:db8:3::2")) {
+            addIpv6("office", "edge2", 3);
+        }
+        sh("edge2", "ip -4 address flush dev eth0");
         var conf =
                 Files.writeString(
                         files("edge2").resolve("tayga.conf"),

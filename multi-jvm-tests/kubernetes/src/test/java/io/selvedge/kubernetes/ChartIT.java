@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,6 +26,7 @@ import org.snakeyaml.engine.v2.api.LoadSettings;
 /**
  * O5, K4: the chart under the real Helm 3 and 4, on a control plane of its own that has no kubelet.
  */
+@Tag("kubernetes")
 class ChartIT {
     /** Says whether there can be any. */
     @RegisterExtension static final KubernetesServer KUBERNETES = new KubernetesServer();

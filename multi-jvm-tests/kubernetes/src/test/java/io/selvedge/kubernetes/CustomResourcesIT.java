@@ -10,12 +10,14 @@ import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Our kinds and FabEdge's, as a real API server takes them from kubectl. */
+@Tag("kubernetes")
 class CustomResourcesIT {
     @RegisterExtension static final KubernetesServer KUBERNETES = new KubernetesServer();
 

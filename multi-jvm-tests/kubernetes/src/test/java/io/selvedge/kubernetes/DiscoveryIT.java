@@ -12,11 +12,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** K5: which cloud nodes run, by Akka's discovery on a real API server. */
+@Tag("kubernetes")
 class DiscoveryIT {
     private static final String SEEN = "[192.0.2.7]";
 

@@ -26,6 +26,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.function.Executable;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * What a folder of manifests keeps, a cluster does too, by the rights that {@code deploy/} gives.
  */
+@Tag("kubernetes")
 class KubernetesIntentSourceIT extends IntentSourceContract {
     @RegisterExtension static final KubernetesServer KUBERNETES = new KubernetesServer();
 

@@ -8,12 +8,14 @@ import io.selvedge.lab.demo.DemoCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 /** A fabric whose authority asks a Kubernetes cluster for what is wanted. Needs root. */
+@Tag("kubernetes")
 class KubernetesLabIT {
     /** The lab has an API server of its own; this one says whether there can be any. */
     @RegisterExtension static final KubernetesServer KUBERNETES = new KubernetesServer();

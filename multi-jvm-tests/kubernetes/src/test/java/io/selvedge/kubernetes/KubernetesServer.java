@@ -3,6 +3,7 @@
 package io.selvedge.kubernetes;
 
 import io.selvedge.lab.kubernetes.KubernetesPrograms;
+import io.selvedge.testkit.ResetAfterFailure;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -17,9 +18,9 @@ import org.opentest4j.TestAbortedException;
  * One {@link ControlPlane} for all tests of a JVM, which ends with the last of them:
  * {@code @RegisterExtension static final KubernetesServer KUBERNETES = new KubernetesServer();} On
  * a machine that cannot have one, tests are not run, and {@code ./selvedge test} ends with their
- * names.
+ * names. After a failed test, the control plane is replaced with a new one.
  */
-public final class KubernetesServer implements BeforeAllCallback {
+public final class KubernetesServer extends ResetAfterFailure implements BeforeAllCallback {
     private static final ExtensionContext.Namespace NAMESPACE =
             ExtensionContext.Namespace.create(KubernetesServer.class);
 
@@ -58,6 +59,17 @@ public final class KubernetesServer implements BeforeAllCallback {
                         StandardOpenOption.APPEND);
                 throw new TestAbortedException(reason);
             }
+        }
+    }
+
+    @Override
+    protected void afterTearDown(ExtensionContext context) {
+        try {
+            context.getRoot().getStore(NAMESPACE).remove(Start.class);
+            get().close();
+            beforeAll(context);
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
         }
     }
 

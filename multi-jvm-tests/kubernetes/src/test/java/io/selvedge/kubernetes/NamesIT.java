@@ -22,7 +22,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -32,9 +34,12 @@ import org.junit.jupiter.params.provider.MethodSource;
  * The rules of Kubernetes' DNS specification, asked by dig in a pod, beside a real CoreDNS on the
  * same objects; and FabEdge's names (D1, D2, D4). Needs root.
  */
+@Tag("kubernetes")
 class NamesIT {
-    /** The lab has an API server of its own; this one says whether there can be any. */
-    @RegisterExtension static final KubernetesServer KUBERNETES = new KubernetesServer();
+    /** Only checks that Kubernetes is available. These tests only query, so need no reset. */
+    @SuppressWarnings("UnnecessaryMethodReference") // it hides the server's other callbacks
+    @RegisterExtension
+    static final BeforeAllCallback KUBERNETES = new KubernetesServer()::beforeAll;
 
     private static final Path NAMES = Path.of("src/test/resources/io/selvedge/kubernetes/names");
     private static final String HERE = "default.svc.cluster.local";

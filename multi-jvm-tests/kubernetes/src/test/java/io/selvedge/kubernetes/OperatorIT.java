@@ -29,6 +29,7 @@ import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
  * K2, K3, N13: the operator on a real API server, with its controllers and scheduler. Each operator
  * here dies after its first write, and one that knows nothing of it goes on.
  */
+@Tag("kubernetes")
 class OperatorIT {
 
     @RegisterExtension static final KubernetesServer KUBERNETES = new KubernetesServer();

@@ -33,11 +33,13 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** I1: edges that join by the tokens of a real API server. Each test has nodes of its own. */
+@Tag("kubernetes")
 class TokenEnrolmentIT {
     private static final String AUDIENCE = "selvedge.io/beijing";
     private static final int SINGLES = 4;

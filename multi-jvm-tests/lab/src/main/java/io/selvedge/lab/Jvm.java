@@ -22,11 +22,13 @@ public final class Jvm {
                         "--sun-misc-unsafe-memory-access=allow"));
         var dist = NodeProcess.dist();
         if (dist != null && Files.exists(dist.resolve("selvedge.jar"))) {
+            if (Files.exists(dist.resolve("cli.jsa"))) {
+                command.add("-XX:SharedArchiveFile=" + dist + "/cli.jsa");
+            }
             command.addAll(
                     List.of(
                             "-XX:+UseCompactObjectHeaders",
                             "-Xlog:disable",
-                            "-XX:SharedArchiveFile=" + dist + "/cli.jsa",
                             "-Dselvedge.dist=" + dist,
                             "-cp",
                             dist + "/edge.jar:" + dist + "/selvedge.jar"));

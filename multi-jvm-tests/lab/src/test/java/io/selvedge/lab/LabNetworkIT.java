@@ -4,13 +4,18 @@ package io.selvedge.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.testkit.ResetAfterFailure;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A real network of two NAT sites and two public ones, without nodes on it. Needs root. */
+@Tag("lab")
+@ExtendWith(ResetAfterFailure.class)
 class LabNetworkIT {
     private static final LabPaths PATHS = new LabPaths("labnetit");
     private static final LabNetwork NETWORK = new LabNetwork(PATHS, Labs.demo());

@@ -40,7 +40,7 @@ public final class Killers {
                                 ClassNameFilter.includeClassNamePatterns(
                                         ".*(Test|Properties|Simulation)")));
         System.setProperty("selvedge.sim.fixed", "60");
-        System.setProperty("selvedge.sim.fresh", "0");
+        System.setProperty("selvedge.sim.calm", "30");
         run(
                 LauncherDiscoveryRequestBuilder.request()
                         .selectors(

@@ -11,11 +11,13 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.Map;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
 
+@Tag("slow")
 class SimulateCommandTest {
     private static final String SMALL = "--nodes 60 --sites 12 --community 20 --duration 5s";
     private static final String TINY = "--nodes 12 --sites 4 --community 4 --duration 2s";

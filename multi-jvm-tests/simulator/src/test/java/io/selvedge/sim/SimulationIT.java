@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.sim.scenario.Draw;
 import io.selvedge.sim.world.Code;
+import io.selvedge.testkit.TestRun;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -14,18 +15,19 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Whole fabrics through faults: fixed seeds, those that broke once, and fresh ones for a while. */
+/** Simulates whole fabrics under faults, with fixed seeds and with seeds that once failed. */
+@Tag("simulator")
 class SimulationIT {
-    /** How many fixed seeds are run, whatever it takes. */
-    private static final int FIXED = Integer.getInteger("selvedge.sim.fixed", 300);
+    /** The number of fixed seeds. */
+    private static final int FIXED =
+            Integer.getInteger("selvedge.sim.fixed", TestRun.isFull() ? 300 : 20);
 
-    /** How many worlds without faults are run. */
-    private static final int CALM = Integer.getInteger("selvedge.sim.calm", 30);
-
-    /** How many fresh worlds are run; who wants more runs {@code ./selvedge simulate chaos}. */
-    private static final int FRESH = Integer.getInteger("selvedge.sim.fresh", 40);
+    /** The number of simulations without faults. */
+    private static final int CALM =
+            Integer.getInteger("selvedge.sim.calm", TestRun.isFull() ? 30 : 3);
 
     /**
      * How long after the last heal records may differ, in 99 of 100 worlds, lossy ones included.
@@ -60,16 +62,6 @@ class SimulationIT {
         }
     }
 
-    /** Seeds that nobody has seen, and the same ones wherever this commit is tested. */
-    @Test
-    void everythingHoldsForFreshSeeds() throws IOException {
-        long from = 1_000_000L + Integer.toUnsignedLong(Commit.name().hashCode());
-        print("fresh seeds from " + from);
-        var sweep = new Sweep(from, from + FRESH - 1, SimulationIT::print);
-        assertNothingBroke(sweep.run());
-        print(sweep.summary());
-    }
-
     @Test
     void equalSeedsAreEqualWorlds() {
         for (long seed = 1; seed <= 3; seed++) {
@@ -78,7 +70,7 @@ class SimulationIT {
     }
 
     /** Tells what broke in full, made short first; the same goes to a file. */
-    private static void assertNothingBroke(Outcome.@Nullable Failed failed) throws IOException {
+    static void assertNothingBroke(Outcome.@Nullable Failed failed) throws IOException {
         if (failed == null) {
             return;
         }
@@ -92,7 +84,7 @@ class SimulationIT {
     }
 
     @SuppressWarnings("SystemOut") // a run that is killed has said its seeds by then
-    private static void print(String progress) {
+    static void print(String progress) {
         System.out.println(progress);
     }
 

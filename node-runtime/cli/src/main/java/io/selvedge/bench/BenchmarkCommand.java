@@ -62,7 +62,7 @@ abstract class BenchmarkCommand implements Callable<Integer> {
         boolean built = false;
         try {
             progress.print("building " + former.name());
-            former.selvedge("version");
+            former.build();
             built = true;
             return former;
         } finally {

@@ -92,6 +92,13 @@ public final class Checkout implements AutoCloseable {
                                 String.join("\n", last)));
     }
 
+    /** Builds the tree and its class archives, so that no measurement includes that work. */
+    void build() {
+        selvedge("version");
+        // An older launcher has recorded all archives by now, and rejects this command.
+        Exec.run(List.of(file("selvedge").toString(), "build"), "");
+    }
+
     /** Removes the worktree and its build, also when an interrupt is pending. */
     @Override
     public void close() {

@@ -29,9 +29,10 @@ final class JmhCommand implements Callable<Integer> {
                             "-B",
                             "-pl",
                             "cluster-core",
+                            "-am",
+                            "-Dquick",
                             "-Pbench",
-                            "test-compile",
-                            "exec:exec",
+                            "process-test-classes",
                             "-Dbench=" + pattern)
                     .directory(here.file("").toFile())
                     .inheritIO()

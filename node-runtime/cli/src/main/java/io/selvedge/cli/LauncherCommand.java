@@ -5,6 +5,7 @@ package io.selvedge.cli;
 import io.selvedge.command.CommandException;
 import io.selvedge.command.ExitCode;
 import java.util.List;
+import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -26,15 +27,56 @@ abstract sealed class LauncherCommand implements Runnable {
                         .formatted(spec.qualifiedName()));
     }
 
+    /** {@code selvedge build}. */
+    @Command(
+            name = "build",
+            description =
+                    "Build this checkout and all class archives now, instead of on first use.",
+            footer = "  selvedge build")
+    static final class BuildCheckout extends LauncherCommand {}
+
     /** {@code selvedge test}. */
     @Command(
             name = "test",
-            description = "Build and run everything that CI runs; needs root.",
-            footer = "  selvedge test")
+            description = {
+                "Compile with all static checks and run the default level of tests.",
+                "Needs root. TESTING.md describes the levels and the groups."
+            },
+            footer = {
+                "  selvedge test",
+                "  selvedge test --full",
+                "  selvedge test --only kernel",
+                "  selvedge test --only ViewProperties --seed 42"
+            })
+    @SuppressWarnings("UnusedVariable") // help and completion look at them
     static final class RunTests extends LauncherCommand {
-        @Parameters(arity = "0..*", paramLabel = "ARGUMENT", description = "More for Maven.")
-        @SuppressWarnings("UnusedVariable") // help and completion look at it
-        private List<String> arguments = List.of();
+        @Option(names = "--full", description = "Run every group, with a fresh seed.")
+        private boolean full;
+
+        @Option(
+                names = "--only",
+                paramLabel = "NAME",
+                description =
+                        "Run one class, one Class#method, or one group: unit, kernel, postgres, apiserver,"
+                                + " simulator, packaging, demo, slow, cluster, kubernetes, lab or search.")
+        private String only = "";
+
+        @Option(
+                names = "--seed",
+                paramLabel = "N",
+                description = "Draw random cases from this seed, to replay a failure.")
+        private int seed;
+
+        @Option(
+                names = "--skip-checks",
+                description = "Do not run Error Prone, NullAway and the formatter.")
+        private boolean skipChecks;
+
+        @Option(
+                names = "-D",
+                paramLabel = "NAME=VALUE",
+                description = "Set a system property for the tests.")
+        private Map<String, String> properties = Map.of();
     }
 
     /** {@code selvedge images}. */

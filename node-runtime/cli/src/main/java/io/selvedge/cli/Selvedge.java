@@ -28,6 +28,7 @@ public final class Selvedge {
                     "apply",
                     "authority",
                     "bench",
+                    "build",
                     "cluster-info",
                     "completion",
                     "convergence",
@@ -90,6 +91,7 @@ public final class Selvedge {
             case "apply" -> new RolloutCommand.Apply();
             case "authority" -> new AuthorityCommand();
             case "bench" -> new BenchCommand();
+            case "build" -> new LauncherCommand.BuildCheckout();
             case "cluster-info" -> new ClusterInfoCommand();
             case "images" -> new LauncherCommand.BuildImages();
             case "manual" -> new ManualCommand();

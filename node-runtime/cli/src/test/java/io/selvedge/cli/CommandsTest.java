@@ -10,6 +10,7 @@ import io.selvedge.host.NamedCommands;
 import io.selvedge.host.NodeMain;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -19,6 +20,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -68,6 +70,15 @@ class CommandsTest {
         for (var version : List.of("-V", "--version")) {
             assertThat(run(name + " " + version)).startsWith("selvedge ").hasLineCount(1);
         }
+    }
+
+    /** The launcher prints these files when there is no build that it could ask. */
+    @ParameterizedTest
+    @CsvSource({"selvedge, selvedge.txt", "selvedge test, test.txt"})
+    void storedHelpEqualsTheProgramsHelp(String command, String name) {
+        assertThat(Path.of("src/main/help", name))
+                .as("after a build: ./%s --help > node-runtime/cli/src/main/help/%s", command, name)
+                .hasContent(run(command + " --help"));
     }
 
     @Test

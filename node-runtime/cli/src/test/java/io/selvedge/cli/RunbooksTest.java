@@ -26,6 +26,7 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,6 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * An operator who loses, one after the other, all that an authority has, and does what {@code
  * docs/authority-backup.md} says, command by command. Some edges are cut off whenever it happens.
  */
+@Tag("slow")
 class RunbooksTest {
     @RegisterExtension static final PostgresServer POSTGRES = new PostgresServer();
 

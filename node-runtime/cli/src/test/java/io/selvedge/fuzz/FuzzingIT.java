@@ -5,13 +5,16 @@ package io.selvedge.fuzz;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.file.BoundedFile;
+import io.selvedge.testkit.TestRun;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two minutes of Jazzer, shared among all doors, always from one seed. */
+/** Runs Jazzer for two minutes on all fuzz targets, from the seed of the test run. */
+@Tag("search")
 class FuzzingIT {
     private static final int NEW_INPUTS_MIN = 50;
 
@@ -24,7 +27,7 @@ class FuzzingIT {
                                 "all",
                                 AllDoors.corpus(folder.resolve("kept")),
                                 "120",
-                                1)
+                                TestRun.seed())
                         .redirectErrorStream(true)
                         .redirectOutput(log.toFile())
                         .start();

@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
  * the Cluster: as many edges as {@code -Dauthority.edges} says, a hundred to a Community. Their API
  * server takes connections, and never says a word (K5).
  */
+@Tag("cluster")
 class AuthorityScaleIT {
     private static final int EDGES = Integer.getInteger("authority.edges", 100);
     private static final Duration PATIENCE = Duration.ofMinutes(5 + EDGES / 100);

@@ -35,6 +35,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -45,6 +46,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * K5: cloud nodes on one PostgreSQL that start together, as often as {@code -Dbootstrap.rounds}
  * says.
  */
+@Tag("cluster")
 class BootstrapIT {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final List<IpAddress> ALL =

@@ -49,6 +49,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -56,6 +57,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The database goes away under load and comes back: what edges report is journaled, each once, and
  * soon after again. For how long it is away {@code -Dselvedge.database.away=PT5M} says.
  */
+@Tag("slow")
 class DatabaseAwayTest {
     private static final IpAddress ADDRESS = IpAddress.parse("127.0.83.1");
 

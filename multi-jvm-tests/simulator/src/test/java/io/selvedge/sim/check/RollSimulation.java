@@ -18,9 +18,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** O8: fifty edges and their connector are replaced one at a time, and no ping is lost. */
+@Tag("slow")
 class RollSimulation {
     private static final int EDGES = 50;
     private static final int OF_A_COMMUNITY = 5;

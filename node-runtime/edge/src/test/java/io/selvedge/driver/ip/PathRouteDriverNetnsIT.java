@@ -14,9 +14,11 @@ import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The routes of carrying paths, in the kernel (N3). */
+@Tag("kernel")
 class PathRouteDriverNetnsIT extends DriverContract<IpResource> {
     private NetworkNamespace node = NetworkNamespace.create("machine-paths");
 

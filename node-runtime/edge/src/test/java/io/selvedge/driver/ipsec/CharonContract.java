@@ -12,6 +12,7 @@ import io.selvedge.jvici.Message;
 import io.selvedge.jvici.ViciClient;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IpsecResource.Selectors;
+import io.selvedge.testkit.ResetAfterFailure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,9 +25,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The contract with real daemons, a cable between them, and packets through the tunnel. */
+@ExtendWith(ResetAfterFailure.class)
 abstract class CharonContract extends IpsecBackendContract {
     private static final Path BINARY = Path.of("/usr/sbin/charon-systemd");
     static CharonNamespace leftNamespace;

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIf;
 
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.condition.EnabledIf;
  * kernel.
  */
 @EnabledIf("runsOrSaysNot")
+@Tag("kernel")
 class KernelIpsecIT extends CharonContract {
     /** Tests run in the folder of their module. */
     private static final Path NOT_HERE = Path.of("../../target/not-here");

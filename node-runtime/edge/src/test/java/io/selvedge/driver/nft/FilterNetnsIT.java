@@ -27,6 +27,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,6 +37,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * What the filter does to packets. A node has a pod behind cni0, a peer (its fabric address and two
  * pods) behind ipsec0, and the underlay behind eth0; all three devices are veths here.
  */
+@Tag("kernel")
 class FilterNetnsIT {
     private static final FilterResource.Pair THERE =
             NftContract.pair("10.244.1.0/24", "10.244.2.0/24");

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ParameterizedClass
 @ValueSource(strings = {"127.0.0.1", "::1"})
 @Timeout(60)
+@Tag("kernel")
 class IkeLimitNetnsIT {
     private static final int HASTY = 40_001;
     private static final int NEIGHBOUR = 40_002;

@@ -13,9 +13,11 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Whichever hook a host's firewall drops at, its chain is named, and nothing of ours stays. */
+@Tag("kernel")
 class PacketTraceNetnsIT {
     private static final Flow PINGS =
             new Flow(IpAddress.parse("192.0.2.2"), IpAddress.parse("192.0.2.1"));

@@ -12,9 +12,11 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A pod on one side of a node, and what a tunnel leads to on the other. */
+@Tag("kernel")
 class TripwireNetnsIT {
     private final NetworkNamespace pod = NetworkNamespace.create("machine-u");
     private final NetworkNamespace node = NetworkNamespace.create("machine-u");

@@ -39,6 +39,7 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,6 +47,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the table of services does to real connections, behind the real filter (S1, S4). */
+@Tag("kernel")
 class ServiceTableNetnsIT extends ServiceTableContract {
     private static final String VIP = "10.96.0.5";
     private static final String GATEWAY = "10.244.1.1";

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.sim;
+
+import io.selvedge.testkit.TestRun;
+import java.io.IOException;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Simulates whole fabrics under faults, with seeds that follow from the seed of the test run. */
+@Tag("search")
+class FreshSeedsIT {
+    /** The number of seeds. {@code ./selvedge simulate chaos} runs longer searches. */
+    private static final int FRESH = Integer.getInteger("selvedge.sim.fresh", 40);
+
+    @Test
+    void everythingHoldsForFreshSeeds() throws IOException {
+        long from = 1_000_000L + TestRun.seed();
+        SimulationIT.print("fresh seeds from " + from);
+        var sweep = new Sweep(from, from + FRESH - 1, SimulationIT::print);
+        SimulationIT.assertNothingBroke(sweep.run());
+        SimulationIT.print(sweep.summary());
+    }
+}

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.testkit;
+
+import net.jqwik.api.lifecycle.AroundPropertyHook;
+import net.jqwik.api.lifecycle.PropagationMode;
+import net.jqwik.api.lifecycle.PropertyExecutionResult;
+import net.jqwik.api.lifecycle.PropertyExecutor;
+import net.jqwik.api.lifecycle.PropertyLifecycleContext;
+
+/**
+ * Gives every jqwik property the {@linkplain TestRun#seed seed of the run}, unless the property
+ * declares its own. At the default level a property gets a fifth of its tries. jqwik has no setting
+ * for either. It finds this hook as a service.
+ */
+public final class SeededProperties implements AroundPropertyHook {
+    private static final int JQWIK_DEFAULT_TRIES = 1_000;
+    private static final int MIN_TRIES = 10;
+
+    @Override
+    public PropagationMode propagateTo() {
+        return PropagationMode.ALL_DESCENDANTS;
+    }
+
+    @Override
+    public PropertyExecutionResult aroundProperty(
+            PropertyLifecycleContext context, PropertyExecutor property) throws Throwable {
+        var attributes = context.attributes();
+        if (attributes.seed().isEmpty()) {
+            attributes.setSeed(Integer.toString(TestRun.seed()));
+        }
+        if (!TestRun.isFull()) {
+            int tries = attributes.tries().orElse(JQWIK_DEFAULT_TRIES);
+            attributes.setTries(Math.min(tries, Math.max(MIN_TRIES, tries / 5)));
+        }
+        return property.execute();
+    }
+}
