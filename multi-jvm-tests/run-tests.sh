@@ -126,11 +126,11 @@ progress "running ${only:-the $level level} with seed $seed"
 touch "$here/target/started"
 rm -f "$here"/target/not-{run,here}
 "$here/mvnw" -v >/dev/null # downloads Maven once; .mvn/maven.config makes the two processes lock the repository
-# In a pipeline the three run at the same time, and Ctrl-C reaches all of them.
+# The pipeline passes no data. It runs the three jobs at the same time, so that Ctrl-C stops all of them.
 codes=(0 0 0) code=0
 fetch_kubernetes | run_checks | run_tests || codes=("${PIPESTATUS[@]}")
 summarize || code=1
-# CI must not pass without Kubernetes where it can have it.
+# In CI, skipped Kubernetes tests are a failure, unless the binaries cannot be installed on this machine.
 if [[ -n ${CI-} && -e $here/target/not-run ]] && { [ -n "$full" ] || command -v micromamba >/dev/null; }; then
   say "failing, because CI is set and Kubernetes tests did not run"; code=1
 fi
