@@ -16,7 +16,7 @@ inside() { # runs a command in the machine's root, without this host's network
   unshare --mount --net sh -c 'mount -t proc proc "$0/proc" && exec chroot "$0" "$@"' "$machine" "$@"
 }
 node() {
-  inside /opt/java/bin/java @/opt/selvedge/node.jvmoptions -cp /opt/selvedge/edge.jar io.selvedge.host.NodeMain "$@"
+  inside /opt/java/bin/java @/opt/selvedge/node.jvmoptions -cp /opt/selvedge/edge.jar io.selvedge.cli.node.NodeMain "$@"
 }
 
 unit() { # NAME WANTED-BY LINE...

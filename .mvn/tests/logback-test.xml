@@ -8,9 +8,9 @@
   <!-- Tests make these fail, and look at what comes of it. -->
   <logger name="akka.actor.typed.Behavior$" level="OFF"/>
   <logger name="io.selvedge.actors.sharding.Counter" level="OFF"/>
-  <logger name="io.selvedge.actors.shell.EntityShell" level="OFF"/>
+  <logger name="io.selvedge.actors.behavior.EntityBehavior" level="OFF"/>
   <logger name="io.selvedge.manifests" level="OFF"/>
-  <logger name="io.selvedge.node.machine.Reconciler" level="OFF"/>
+  <logger name="io.selvedge.node.reconcile.Reconciler" level="OFF"/>
   <logger name="io.selvedge.socket" level="OFF"/>
   <logger name="io.fabric8" level="OFF"/>
   <logger name="io.selvedge.api.AuthorityApi" level="OFF"/>

@@ -22,7 +22,7 @@ for image in edge strongswan; do
 done
 mkdir "$work/root/proc"
 arm() { unshare --mount --pid --fork --root="$work/root" --mount-proc /qemu -E LD_LIBRARY_PATH=/usr/lib/ipsec "$@"; }
-arm /usr/lib/selvedge/java/bin/java @/usr/lib/selvedge/dist/cli.jvmoptions -cp /usr/lib/selvedge/dist/edge.jar io.selvedge.host.NodeMain version
+arm /usr/lib/selvedge/java/bin/java @/usr/lib/selvedge/dist/cli.jvmoptions -cp /usr/lib/selvedge/dist/edge.jar io.selvedge.cli.node.NodeMain version
 arm /lib/ld-linux-aarch64.so.1 --list /usr/bin/nft >/dev/null # the emulator has no netfilter
 arm /usr/bin/ip -V
 arm /lib/ld-linux-aarch64.so.1 --list /usr/lib/ipsec/charon-systemd >/dev/null

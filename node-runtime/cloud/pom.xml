@@ -53,7 +53,7 @@
             <!-- The class path of a cloud node: this jar's dependencies, which lie in lib beside it. -->
             <addClasspath>true</addClasspath>
             <classpathPrefix>lib/</classpathPrefix>
-            <mainClass>io.selvedge.host.NodeMain</mainClass>
+            <mainClass>io.selvedge.cli.node.NodeMain</mainClass>
           </manifest></archive>
         </configuration>
         <executions>

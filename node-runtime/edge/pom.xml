@@ -33,7 +33,7 @@
     <resources>
       <resource><directory>src/main/resources</directory></resource>
       <resource><directory>src/main/filtered</directory><filtering>true</filtering></resource>
-      <resource><directory>../../deploy/units</directory><targetPath>io/selvedge/host</targetPath></resource>
+      <resource><directory>../../deploy/units</directory><targetPath>io/selvedge/cli/node</targetPath></resource>
     </resources>
     <plugins>
       <plugin><artifactId>maven-failsafe-plugin</artifactId></plugin>
@@ -44,7 +44,7 @@
             <!-- The class path of an edge: this jar's dependencies, which lie in lib beside it. -->
             <addClasspath>true</addClasspath>
             <classpathPrefix>lib/</classpathPrefix>
-            <mainClass>io.selvedge.host.NodeMain</mainClass>
+            <mainClass>io.selvedge.cli.node.NodeMain</mainClass>
           </manifest></archive>
         </configuration>
         <executions>

@@ -28,7 +28,7 @@ import java.util.concurrent.ThreadLocalRandom;
 class LayersTest {
     private static final String MODEL = "io.selvedge.model..";
     private static final String WIRE = "io.selvedge.wire..";
-    private static final String FABRIC = "io.selvedge.fabric..";
+    private static final String FABRIC = "io.selvedge.replication..";
     private static final String PLAN = "io.selvedge.plan..";
     private static final String PATHS = "io.selvedge.paths..";
     private static final String REPORT = "io.selvedge.report..";

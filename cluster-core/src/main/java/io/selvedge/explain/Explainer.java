@@ -5,23 +5,23 @@ package io.selvedge.explain;
 import io.selvedge.explain.Explanation.Link;
 import io.selvedge.explain.Explanation.Reached;
 import io.selvedge.explain.Explanation.State;
-import io.selvedge.fabric.trust.View;
-import io.selvedge.fabric.trust.View.Believed;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Subject;
-import io.selvedge.paths.Association;
 import io.selvedge.paths.Health;
+import io.selvedge.paths.HealthProbeHistory;
+import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerHealth.Fault;
 import io.selvedge.paths.PeerHealth.Step;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.paths.PeerPath.Way;
-import io.selvedge.paths.Proofs;
 import io.selvedge.plan.FilterResource.Pair;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.PeerPlan.Daemon;
 import io.selvedge.plan.Reason;
+import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.View.Believed;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Explains one node's way to another, from what the first one knows. */
 public final class Explainer {
-    private final Circumstances now;
+    private final ExplainContext now;
     private final Believed<NodeGrant> here;
     private final Believed<NodeGrant> there;
     private final @Nullable PeerPlan peer;
@@ -40,7 +40,7 @@ public final class Explainer {
     private final List<Reached> links = new ArrayList<>();
 
     private Explainer(
-            Circumstances now,
+            ExplainContext now,
             Believed<NodeGrant> here,
             Subject target,
             Believed<NodeGrant> there) {
@@ -62,7 +62,7 @@ public final class Explainer {
      * @param target its name or subject, its fabric address, or the address of a pod on it
      * @throws IllegalArgumentException when that is the asked node itself
      */
-    public static Explanation explain(Circumstances now, String target) {
+    public static Explanation explain(ExplainContext now, String target) {
         var self = now.plan().self();
         var here = now.view().grant(self);
         if (here == null) {
@@ -106,7 +106,7 @@ public final class Explainer {
                         "their grants let their pods talk",
                         granted.records(),
                         "");
-        return List.of(granted, Apart.of(view, from, to).orElse(allowed));
+        return List.of(granted, IsolatedPair.of(view, from, to).orElse(allowed));
     }
 
     private static Reached granted(Believed<NodeGrant> here, Believed<NodeGrant> there) {
@@ -123,12 +123,12 @@ public final class Explainer {
                 from, to, List.of(new Reached(Link.GRANT, State.BROKEN, says, List.of(), fix)));
     }
 
-    private static boolean isStandby(Circumstances now, PeerPlan connector) {
+    private static boolean isStandby(ExplainContext now, PeerPlan connector) {
         var path = now.paths().get(connector.name());
         return path != null && path.course().standby();
     }
 
-    private static boolean isConnector(Circumstances now, Subject node) {
+    private static boolean isConnector(ExplainContext now, Subject node) {
         var grant = now.view().grant(node);
         return grant != null && grant.payload().isConnector();
     }
@@ -196,7 +196,7 @@ public final class Explainer {
             holds(Link.COMMUNITY, "one of them has no pods: the nodes alone talk", List.of());
             return true;
         }
-        links.add(Apart.seen(now.view(), now.plan().self(), subject()));
+        links.add(IsolatedPair.seen(now.view(), now.plan().self(), subject()));
         return false;
     }
 
@@ -335,7 +335,7 @@ public final class Explainer {
         var worker =
                 path == null || path.ikeIds().isEmpty()
                         ? null
-                        : Association.workerOf(path.ikeIds().getLast());
+                        : IkeSa.workerOf(path.ikeIds().getLast());
         return carrier.routes().stream()
                 .map(route -> worker == null ? route : route.by(worker.device()))
                 .filter(route ->
@@ -364,7 +364,7 @@ public final class Explainer {
             unknown(Link.PROBES, "none has ended lately", List.of());
             return;
         }
-        boolean never = health.provenAt() == Proofs.Proof.NEVER;
+        boolean never = health.provenAt() == HealthProbeHistory.Proof.NEVER;
         var since = never ? "" : age(health.provenAt());
         var fault = detour() == null ? health.fault() : null;
         var words = fault == null ? "" : fault.words();

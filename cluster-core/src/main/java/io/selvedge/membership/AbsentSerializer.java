@@ -8,9 +8,9 @@ import com.typesafe.config.ConfigUtil;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Stands where {@link Trimmed} took a serializer away. Nothing is bound to it. What other nodes
- * send to every member, whether it listens or not, it reads as {@link #UNHEARD}, and nobody gets
- * that.
+ * Stands where {@link EdgeSerializerConfig} took a serializer away. Nothing is bound to it. What
+ * other nodes send to every member, whether it listens or not, it reads as {@link #UNHEARD}, and
+ * nobody gets that.
  */
 public final class AbsentSerializer extends SerializerWithStringManifest {
     /** Where the numbers stand of those that are absent, by name. */

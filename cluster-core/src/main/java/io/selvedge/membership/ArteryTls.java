@@ -60,8 +60,8 @@ public final class ArteryTls implements SSLEngineProvider {
     @Override
     public SSLEngine createServerSSLEngine(String host, int port) {
         var engine = TlsContexts.server(tls.get());
-        var senders = new ClaimedSenders(frameMax);
-        return new WatchedEngine(
+        var senders = new ArterySenderParser(frameMax);
+        return new InspectingSslEngine(
                 engine,
                 plain -> {
                     for (var claimed : senders.read(plain)) {
@@ -84,7 +84,7 @@ public final class ArteryTls implements SSLEngineProvider {
             return Stream.ofNullable(names)
                     .flatMap(Collection::stream)
                     .filter(name -> name.getFirst().equals(IP_ADDRESS))
-                    .map(name -> Host.of(IpAddress.parse(name.get(1).toString())))
+                    .map(name -> AkkaHost.of(IpAddress.parse(name.get(1).toString())))
                     .findFirst()
                     .orElseThrow(() -> new SSLException("its certificate has no fabric address"));
         } catch (CertificateParsingException unreadable) {

@@ -13,9 +13,10 @@ public final class ClusterConfig {
     private ClusterConfig() {}
 
     /** The tenant's settings over the node's over ours (see {@code reference.conf}) over Akka's. */
-    public static Config render(ClusterSettings settings, Tenant tenant) {
+    public static Config render(ClusterSettings settings, ClusterComponent tenant) {
         var akkas = ConfigFactory.defaultReference();
-        var reference = tenant.equals(Tenant.NONE) ? Trimmed.of(akkas) : akkas;
+        var reference =
+                tenant.equals(ClusterComponent.NONE) ? EdgeSerializerConfig.of(akkas) : akkas;
         var ours = reference.getConfig("selvedge.cluster");
         return tenant.settings()
                 .withFallback(own(settings, tenant))
@@ -24,14 +25,14 @@ public final class ClusterConfig {
                 .withFallback(reference);
     }
 
-    private static Config own(ClusterSettings settings, Tenant tenant) {
+    private static Config own(ClusterSettings settings, ClusterComponent tenant) {
         var stores = settings.stores();
         var artery = "akka.remote.artery.";
         var tls = artery + "ssl.config-ssl-engine.";
         return ConfigFactory.parseMap(
                 Map.of(
                         artery + "canonical.hostname",
-                        Host.of(settings.fabricAddress()),
+                        AkkaHost.of(settings.fabricAddress()),
                         artery + "canonical.port",
                         settings.port(),
                         tls + "key-store",

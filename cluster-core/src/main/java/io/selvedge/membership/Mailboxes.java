@@ -24,7 +24,7 @@ public final class Mailboxes extends Setup {
 
     private final LongAdder waiting = new LongAdder();
     private final LongAdder shed = new LongAdder();
-    private final JoinPace joins = new JoinPace();
+    private final JoinRateLimiter joins = new JoinRateLimiter();
     private final Consumer<String> full;
 
     /**
@@ -63,7 +63,7 @@ public final class Mailboxes extends Setup {
         return shed.sum();
     }
 
-    JoinPace joins() {
+    JoinRateLimiter joins() {
         return joins;
     }
 

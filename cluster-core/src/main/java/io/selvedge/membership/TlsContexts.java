@@ -32,7 +32,7 @@ public final class TlsContexts {
             var keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
             keys.init(read(stores.keyStore(), password), password);
             var context = SSLContext.getInstance("TLSv1.3");
-            var trust = new DatelessTrust(read(stores.trustStore(), password));
+            var trust = new NoExpiryTrustManager(read(stores.trustStore(), password));
             context.init(keys.getKeyManagers(), new TrustManager[] {trust}, null);
             return context;
         } catch (GeneralSecurityException unusable) {
@@ -44,7 +44,8 @@ public final class TlsContexts {
     public static Set<X509Certificate> trusted(TlsStores stores) throws IOException {
         try {
             return Set.of(
-                    new DatelessTrust(read(stores.trustStore(), stores.password().toCharArray()))
+                    new NoExpiryTrustManager(
+                                    read(stores.trustStore(), stores.password().toCharArray()))
                             .getAcceptedIssuers());
         } catch (GeneralSecurityException unusable) {
             throw new IOException(stores + " cannot be used: " + unusable.getMessage(), unusable);

@@ -26,9 +26,9 @@ public sealed interface Payload
                 Payload.Roster,
                 ServiceSpec,
                 LocalPods,
-                Links,
-                HeldConnectors,
-                Mapping {
+                PeerLatencies,
+                ActiveConnectors,
+                NatMapping {
     RecordType type();
 
     /**
@@ -334,7 +334,7 @@ public sealed interface Payload
         public static final int MAX_AUTHORITIES = 64;
 
         /** A key that may publish, and how far its word reaches. */
-        public record Authority(RecordKey key, Limits limits) {}
+        public record Authority(RecordKey key, AuthorityConstraints limits) {}
 
         public TrustBundle {
             authorities =

@@ -30,8 +30,8 @@ final class EdgeRelays {
 
     private static final long REST_MAX_MILLIS = 120_000;
 
-    private final Map<IpAddress, Attempt> rests = new HashMap<>();
-    private final Transits transits = new Transits();
+    private final Map<IpAddress, RetryState> rests = new HashMap<>();
+    private final TransitSaManager transits = new TransitSaManager();
     private final ProbeLog probes;
     private List<PeerPlan> willing = List.of();
 
@@ -42,7 +42,7 @@ final class EdgeRelays {
     /** Sees to those that are willing, among the peers whose direct paths carry. */
     void step(
             Plan plan,
-            Observed observed,
+            ObservedPaths observed,
             Set<String> carrying,
             long now,
             List<PathAction> actions) {
@@ -63,12 +63,12 @@ final class EdgeRelays {
      */
     @Nullable PeerPlan takeOver(
             Plan plan,
-            Observed observed,
+            ObservedPaths observed,
             Set<IpAddress> asked,
             long now,
             List<PathAction> actions) {
         for (var peer : plan.peers().values()) {
-            var tunnels = Tunnels.with(peer, observed);
+            var tunnels = PeerSas.with(peer, observed);
             if (!peer.detours().byEdge().isEmpty()
                     && tunnels.stand()
                     && tunnels.all().allMatch(each -> each.age().compareTo(YOUNG) >= 0)
@@ -77,10 +77,10 @@ final class EdgeRelays {
                     && isSilent(peer, now)) {
                 rests.compute(
                         peer.address(),
-                        (_, last) -> Attempt.after(last, now, REST_MIN_MILLIS, REST_MAX_MILLIS));
+                        (_, last) -> RetryState.after(last, now, REST_MIN_MILLIS, REST_MAX_MILLIS));
                 tunnels.all()
                         .map(each ->
-                                TunnelKeeping.terminate(
+                                SaReconciler.terminate(
                                         peer.daemon(),
                                         each,
                                         "silent, while an edge that relays answers"))
@@ -98,7 +98,7 @@ final class EdgeRelays {
 
     /** Whether nothing is to be begun with a peer for now, while an edge relays. */
     boolean rests(PeerPlan peer, long now) {
-        return !Attempt.isDue(rests.get(peer.address()), now);
+        return !RetryState.isDue(rests.get(peer.address()), now);
     }
 
     boolean isSettled() {

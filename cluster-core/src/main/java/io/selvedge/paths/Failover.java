@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths;
 
-import io.selvedge.model.HeldConnectors;
+import io.selvedge.model.ActiveConnectors;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
@@ -40,11 +40,11 @@ final class Failover {
     static final long PATIENCE_MILLIS = 3_000;
 
     private final ConnectorWatch watch = new ConnectorWatch();
-    private final ForwardingWatch forwarding = new ForwardingWatch();
-    private final Transits transits = new Transits();
+    private final BlackholeDetector forwarding = new BlackholeDetector();
+    private final TransitSaManager transits = new TransitSaManager();
     private final Map<String, Course> courses = new HashMap<>();
     private SortedSet<IpAddress> watched = new TreeSet<>();
-    private @Nullable HeldConnectors held;
+    private @Nullable ActiveConnectors held;
     private boolean decided = true;
 
     /**
@@ -72,7 +72,7 @@ final class Failover {
     void step(
             List<PeerPlan> connectors,
             Plan plan,
-            Observed observed,
+            ObservedPaths observed,
             long now,
             List<PathAction> actions) {
         transits.look(connectors, plan, observed, now);
@@ -80,7 +80,7 @@ final class Failover {
         forwarding.retain(connectors.stream().map(PeerPlan::address).toList());
         var standing = new TreeSet<IpAddress>();
         for (var connector : connectors) {
-            var tunnels = Tunnels.with(connector, observed);
+            var tunnels = PeerSas.with(connector, observed);
             if (!end(connector, fault(connector, connectors), tunnels, now, actions)
                     && tunnels.stand()) {
                 standing.add(connector.address());
@@ -120,7 +120,7 @@ final class Failover {
     private boolean end(
             PeerPlan connector,
             @Nullable String fault,
-            Tunnels tunnels,
+            PeerSas tunnels,
             long now,
             List<PathAction> actions) {
         boolean holds = transits.stands(connector);
@@ -138,7 +138,7 @@ final class Failover {
         }
         tunnels.all()
                 .forEach(each ->
-                        actions.add(TunnelKeeping.terminate(connector.daemon(), each, fault)));
+                        actions.add(SaReconciler.terminate(connector.daemon(), each, fault)));
         transits.drop(connector);
         long proof =
                 now - course.since() < RELAPSE_MILLIS
@@ -168,13 +168,13 @@ final class Failover {
         held =
                 carrier == null || !decided
                         ? null
-                        : new HeldConnectors(
+                        : new ActiveConnectors(
                                 Stream.concat(
                                                 Stream.of(carrier),
                                                 connectors.stream().filter(transits::stands))
                                         .map(PeerPlan::peer)
                                         .distinct()
-                                        .limit(HeldConnectors.MAX)
+                                        .limit(ActiveConnectors.MAX)
                                         .toList());
     }
 
@@ -183,7 +183,7 @@ final class Failover {
     }
 
     /** What the node has to say of them; null while what it said last is as good as anything. */
-    @Nullable HeldConnectors held() {
+    @Nullable ActiveConnectors held() {
         return held;
     }
 

@@ -18,7 +18,7 @@ public sealed interface PathAction {
 
     /** The name of the peer that it is about. */
     default String peer() {
-        return Objects.requireNonNullElse(Associations.peerOf(connectionName()), connectionName());
+        return Objects.requireNonNullElse(IkeSas.peerOf(connectionName()), connectionName());
     }
 
     record Initiate(Daemon daemon, Connection connection, String cause) implements PathAction {

@@ -48,15 +48,15 @@ public final class PathLogic {
     static final int LATE = 2;
 
     private final ProbeLog probes;
-    private final SilentTunnels silent = new SilentTunnels();
-    private final Asking asking = new Asking();
+    private final StaleSaDetector silent = new StaleSaDetector();
+    private final ProbeSchedule asking = new ProbeSchedule();
     private final Relays relays = new Relays();
     private final EdgeRelays edges;
-    private final Mappings mappings = new Mappings();
-    private final Holes holes = new Holes();
-    private final UdpWatch udp = new UdpWatch();
-    private final WorkerWatch workers = new WorkerWatch();
-    private final TunnelKeeping tunnels = new TunnelKeeping(silent);
+    private final NatDiscovery mappings = new NatDiscovery();
+    private final HolePuncher holes = new HolePuncher();
+    private final TcpFallback udp = new TcpFallback();
+    private final WorkerFallback workers = new WorkerFallback();
+    private final SaReconciler tunnels = new SaReconciler(silent);
     private final Map<String, Long> silentAt = new HashMap<>();
 
     /** By peer, the association that probes took when answers were last counted anew. */
@@ -73,7 +73,7 @@ public final class PathLogic {
     }
 
     /** What to do now. */
-    public Steps step(Plan plan, Observed observed, long now) {
+    public PathDecision step(Plan plan, ObservedPaths observed, long now) {
         var actions = new ArrayList<PathAction>();
         silent.step(plan, observed, now);
         var unanswering = silent.peers();
@@ -102,10 +102,10 @@ public final class PathLogic {
         knocks.addAll(udp.knocks());
         knocks.addAll(workers.knocks());
         var errands =
-                new Errands(
+                new NatTraversalActions(
                         punches,
                         mappings.step(plan, observed, unanswering, now),
-                        Mappings.askers(plan, observed),
+                        NatDiscovery.askers(plan, observed),
                         udp.doors(),
                         udp.uplinks(),
                         tcpPort(plan));
@@ -114,7 +114,7 @@ public final class PathLogic {
                                 Stream.ofNullable(relays.failover().held()),
                                 Stream.ofNullable(mappings.mapping()))
                         .toList();
-        return new Steps(
+        return new PathDecision(
                 routes,
                 left,
                 actions,
@@ -136,14 +136,14 @@ public final class PathLogic {
 
     private SortedMap<String, Planned<IpResource>> routes(
             Plan plan,
-            Observed observed,
+            ObservedPaths observed,
             long now,
             Map<String, String> left,
             Set<String> carrying) {
         var routes = new TreeMap<String, Planned<IpResource>>();
         var connector = relays.connector();
         for (var peer : plan.peers().values()) {
-            var tunnels = Tunnels.with(peer, observed);
+            var tunnels = PeerSas.with(peer, observed);
             boolean stands = tunnels.stand();
             var into = tunnels.into(routesTo(peer), peer.address(), plan.ownAddress());
             if (peer.daemon() == Daemon.DIRECT) {
@@ -179,13 +179,13 @@ public final class PathLogic {
     private static Map<String, PeerPlan> relayByEdge(
             @Nullable PeerPlan edge,
             Plan plan,
-            Observed observed,
+            ObservedPaths observed,
             Map<String, Planned<IpResource>> routes) {
         var relayed = new HashMap<String, PeerPlan>();
         for (var peer : plan.peers().values()) {
             if (edge != null
                     && !peer.detours().byEdge().isEmpty()
-                    && !Tunnels.with(peer, observed).stand()) {
+                    && !PeerSas.with(peer, observed).stand()) {
                 lay(
                         peer.detours().byEdge(),
                         "no connector is left, and %s relays".formatted(edge.name()),
@@ -208,13 +208,13 @@ public final class PathLogic {
      * yet. The peer would send by it a moment before it stands here; without answers, it stays on
      * the relay.
      */
-    private boolean isUnsettled(PeerPlan peer, Observed observed) {
+    private boolean isUnsettled(PeerPlan peer, ObservedPaths observed) {
         var planned = peer.connection();
         return peer.daemon() == Daemon.DIRECT
                 && planned != null
                 && observed.with(peer).stream()
-                        .filter(Associations::isConnecting)
-                        .filter(Association::initiator)
+                        .filter(IkeSas::isConnecting)
+                        .filter(IkeSa::initiator)
                         .anyMatch(each -> !each.connection().equals(planned.name()))
                 && routesTo(peer).stream().noneMatch(route -> stands(route, observed))
                 && isRelayUp();
@@ -251,7 +251,7 @@ public final class PathLogic {
     }
 
     /** Whether a route stands, for packets of whatever size. */
-    private static boolean stands(PathRoute route, Observed observed) {
+    private static boolean stands(PathRoute route, ObservedPaths observed) {
         var way = route.limited(0).key();
         var first = observed.routes().tailSet(way);
         return !first.isEmpty()
@@ -259,18 +259,20 @@ public final class PathLogic {
     }
 
     /** Notes that a peer's daemon answered a knock. */
-    public void answered(Knock knock, long now) {
+    public void answered(IkeProbe knock, long now) {
         silent.answered(knock);
         udp.answered(knock, now);
         workers.answered(knock, now);
     }
 
-    /** Notes that one of {@link Steps#watched} answered; true when the next step is due now. */
+    /**
+     * Notes that one of {@link PathDecision#watched} answered; true when the next step is due now.
+     */
     public boolean watched(IpAddress connector, long now) {
         return relays.failover().answered(connector, now);
     }
 
-    /** Notes that one of {@link Steps#watched} did not answer in time. */
+    /** Notes that one of {@link PathDecision#watched} did not answer in time. */
     public void missed(IpAddress connector, long now) {
         relays.failover().missed(connector, now);
     }
@@ -280,8 +282,11 @@ public final class PathLogic {
         relays.failover().podsProbed(connector, answered, now);
     }
 
-    /** Notes an answer of one of {@link Errands#reflectors}; true when the next step is due now. */
-    public boolean reflected(Reflection seen) {
+    /**
+     * Notes an answer of one of {@link NatTraversalActions#reflectors}; true when the next step is
+     * due now.
+     */
+    public boolean reflected(StunResult seen) {
         return mappings.reflected(seen);
     }
 
@@ -322,9 +327,9 @@ public final class PathLogic {
 
     /** Which of a peer's routes its direct tunnels carry. */
     private List<PathRoute> carried(
-            Plan plan, PeerPlan peer, Observed observed, long now, Map<String, String> left) {
+            Plan plan, PeerPlan peer, ObservedPaths observed, long now, Map<String, String> left) {
         var before = routesTo(peer).stream().filter(route -> stands(route, observed)).toList();
-        var tunnels = Tunnels.with(peer, observed);
+        var tunnels = PeerSas.with(peer, observed);
         if (!tunnels.stand()) {
             probed.remove(peer.name());
             probes.forget(peer.address());
@@ -356,8 +361,8 @@ public final class PathLogic {
     }
 
     /** Whether what was planned with a peer before is needed no more. */
-    private boolean hasSucceeded(PeerPlan peer, Observed observed, long now) {
-        var tunnels = Tunnels.with(peer, observed);
+    private boolean hasSucceeded(PeerPlan peer, ObservedPaths observed, long now) {
+        var tunnels = PeerSas.with(peer, observed);
         var connection = Objects.requireNonNull(peer.connection());
         if (peer.daemon() == Daemon.DIRECT) {
             return tunnels.succeed() && answers(peer, ANSWERS, now);
@@ -368,8 +373,7 @@ public final class PathLogic {
                     .initiator(); // The narrow child of before takes all that could prove it.
         }
         return tunnels.succeed()
-                && tunnels.own().stream()
-                        .anyMatch(each -> Associations.hasTransit(each, connection));
+                && tunnels.own().stream().anyMatch(each -> IkeSas.hasTransit(each, connection));
     }
 
     private boolean isProven(PeerPlan peer, long now) {
@@ -390,7 +394,7 @@ public final class PathLogic {
 
     private void notePaths(
             Plan plan,
-            Observed observed,
+            ObservedPaths observed,
             Set<String> carrying,
             Map<String, PeerPlan> byEdge,
             long now) {
@@ -399,7 +403,8 @@ public final class PathLogic {
             seen.add(peer.name());
             var relay =
                     byEdge.containsKey(peer.name()) ? byEdge.get(peer.name()) : relays.connector();
-            var next = PathReading.of(peer, observed, carrying.contains(peer.name()), relay, now);
+            var next =
+                    PathClassifier.of(peer, observed, carrying.contains(peer.name()), relay, now);
             var known = paths.get(peer.name());
             paths.put(
                     peer.name(),

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * Whether packets of pods pass to a peer and back.
  *
  * @param provenAt when that was last shown, in milliseconds of a clock that never jumps; {@link
- *     Proofs.Proof#NEVER} if never
+ *     HealthProbeHistory.Proof#NEVER} if never
  * @param fault why they do not; null while they do, or while nothing is known
  */
 public record PeerHealth(String peer, Health health, long provenAt, @Nullable Fault fault) {

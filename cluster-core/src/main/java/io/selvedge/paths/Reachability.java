@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths;
 
-import io.selvedge.fabric.trust.Sighting;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
+import io.selvedge.replication.trust.ObservedEndpoint;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -20,15 +20,16 @@ import org.jspecify.annotations.Nullable;
  * @param peers those that packets reach now
  * @param sightings as a connector: from where peers come
  */
-public record Reachability(SortedSet<Subject> peers, SortedMap<Subject, Sighting> sightings) {
+public record Reachability(
+        SortedSet<Subject> peers, SortedMap<Subject, ObservedEndpoint> sightings) {
     public Reachability {
         peers = new TreeSet<>(peers);
         sightings = new TreeMap<>(sightings);
     }
 
-    public static Reachability of(Plan plan, Observed observed, Map<String, PeerPath> paths) {
+    public static Reachability of(Plan plan, ObservedPaths observed, Map<String, PeerPath> paths) {
         var peers = new TreeSet<Subject>();
-        var sightings = new TreeMap<Subject, Sighting>();
+        var sightings = new TreeMap<Subject, ObservedEndpoint>();
         for (var peer : plan.peers().values()) {
             var path = paths.get(peer.name());
             if (path != null && path.state() == PeerPath.State.UP) {
@@ -43,7 +44,7 @@ public record Reachability(SortedSet<Subject> peers, SortedMap<Subject, Sighting
     }
 
     /** Only a connector sees where others come from: to it they come from anywhere. */
-    private static @Nullable Sighting sighting(PeerPlan peer, List<Association> associations) {
+    private static @Nullable ObservedEndpoint sighting(PeerPlan peer, List<IkeSa> associations) {
         var connection = peer.connection();
         if (peer.kind() != PeerPlan.Kind.CONNECTOR
                 || connection == null
@@ -52,11 +53,11 @@ public record Reachability(SortedSet<Subject> peers, SortedMap<Subject, Sighting
         }
         return associations.stream()
                 .filter(each -> each.connection().equals(connection.name()))
-                .filter(each -> each.state() == Association.State.ESTABLISHED)
+                .filter(each -> each.state() == IkeSa.State.ESTABLISHED)
                 .filter(each ->
                         each.remoteAddress().isOfUseToOthers()) // By TCP they come from loopback.
-                .reduce(Association::newer)
-                .map(each -> new Sighting(each.remoteAddress(), each.remotePort()))
+                .reduce(IkeSa::newer)
+                .map(each -> new ObservedEndpoint(each.remoteAddress(), each.remotePort()))
                 .orElse(null);
     }
 }

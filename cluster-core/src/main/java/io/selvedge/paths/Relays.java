@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Relays {
     private final Failover failover = new Failover();
-    private final Handover handover = new Handover();
+    private final ConnectorHandover handover = new ConnectorHandover();
 
     private List<PeerPlan> connectors = List.of();
     private @Nullable PeerPlan connector;
@@ -31,7 +31,7 @@ final class Relays {
     /** Sees to the connectors; {@code silent} are the peers whose tunnels answer nothing. */
     void step(
             Plan plan,
-            Observed observed,
+            ObservedPaths observed,
             Set<IpAddress> silent,
             long now,
             List<PathAction> actions) {
@@ -57,7 +57,7 @@ final class Relays {
         connector =
                 several.isEmpty()
                         ? connectors.stream()
-                                .filter(peer -> Tunnels.with(peer, observed).stand())
+                                .filter(peer -> PeerSas.with(peer, observed).stand())
                                 .findFirst()
                                 .orElse(null)
                         : failover.carrier();
@@ -67,7 +67,7 @@ final class Relays {
     /**
      * A tunnel that ends is silent no more, so it takes a packet to tell that a connector is back.
      */
-    private void judge(Observed observed, Set<IpAddress> silent) {
+    private void judge(ObservedPaths observed, Set<IpAddress> silent) {
         var before = heard;
         heard =
                 connectors.stream()
@@ -75,8 +75,8 @@ final class Relays {
                                 Collectors.toMap(
                                         PeerPlan::name,
                                         peer ->
-                                                Tunnels.with(peer, observed)
-                                                        .packets(Association.Child::packetsIn)));
+                                                PeerSas.with(peer, observed)
+                                                        .packets(IkeSa.Child::packetsIn)));
         if (connector == null || silent.contains(connector.address())) {
             stranded = true;
         } else if (heard.getOrDefault(connector.name(), 0L)

@@ -21,10 +21,10 @@ public record CloudPlan(
         List<IpAddress> gateways,
         List<IpAddress> connector,
         SortedMap<Cidr, List<IpAddress>> behind,
-        HostTranslation hosts) {
+        HostNat hosts) {
 
     public static final CloudPlan NONE =
-            new CloudPlan(List.of(), List.of(), new TreeMap<>(), HostTranslation.NONE);
+            new CloudPlan(List.of(), List.of(), new TreeMap<>(), HostNat.NONE);
 
     public CloudPlan {
         gateways = List.copyOf(gateways);

@@ -2,8 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import io.selvedge.fabric.trust.View;
-import io.selvedge.fabric.trust.View.Believed;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.IpAddress;
@@ -11,6 +9,8 @@ import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.FilterResource.Pair;
+import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.View.Believed;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -29,7 +29,7 @@ final class CloudPlanner {
     private final View view;
     private final NodeGrant own;
     private final CloudNetwork cloud;
-    private final NodeDefaults defaults;
+    private final HostConfig defaults;
     private final Reason why;
     private final SortedMap<String, Planned<IpResource>> ip;
     private final SortedMap<String, Planned<FilterResource>> filter;
@@ -39,7 +39,7 @@ final class CloudPlanner {
             View view,
             Believed<FabricSettings> settings,
             NodeGrant own,
-            NodeDefaults defaults) {
+            HostConfig defaults) {
         this.plan = plan;
         this.view = view;
         this.own = own;
@@ -69,8 +69,7 @@ final class CloudPlanner {
             }
         }
         connectors().forEach(grant -> far.addAll(defaults.served(grant.podCidrs())));
-        var hosts =
-                new HostTranslation(own.podCidrs(), far, cloud.hosts(), hostsOf(own), List.of());
+        var hosts = new HostNat(own.podCidrs(), far, cloud.hosts(), hostsOf(own), List.of());
         return new CloudPlan(List.of(), List.of(), new TreeMap<>(), hosts);
     }
 
@@ -88,13 +87,13 @@ final class CloudPlanner {
         var addresses = new TreeMap<>(cloud.hosts());
         addresses.values().retainAll(own.podCidrs().stream().map(Cidr::gateway).toList());
         if (!cloud.attaches(own)) {
-            var hosts = new HostTranslation(own.podCidrs(), open, others, addresses, List.of());
+            var hosts = new HostNat(own.podCidrs(), open, others, addresses, List.of());
             return new CloudPlan(List.of(), List.of(), new TreeMap<>(), hosts);
         }
         edges.forEach(this::guard);
         var pods = defaults.served(cloud.pods());
         var gateways = cloud.probes(own);
-        var hosts = new HostTranslation(pods, open, others, addresses, gateways);
+        var hosts = new HostNat(pods, open, others, addresses, gateways);
         if (!own.isConnector()) {
             return new CloudPlan(gateways, probes(connectors()), behind(), hosts);
         }

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Subject;
+import io.selvedge.replication.trust.View;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;

@@ -3,7 +3,7 @@
 package io.selvedge.plan;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Mapping;
+import io.selvedge.model.NatMapping;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.PeerPlan.Via;
 import java.util.ArrayList;
@@ -49,7 +49,7 @@ record DirectPath(Via via, Subject initiator, List<IpAddress> addresses, int por
                 new Reason(rule, records));
     }
 
-    private static int hardness(Mapping mapping) {
+    private static int hardness(NatMapping mapping) {
         return mapping.varies() ? 2 : mapping.port() == IpsecResource.Connection.NAT_PORT ? 0 : 1;
     }
 

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -127,7 +127,7 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
         overlaps.forEach((prefix, other) -> {
             var why = new Reason("the host's own network lies in " + other, List.of());
             senders.forEach(device -> {
-                var rule = new IpResource.NearRule(prefix, device, NodeDefaults.NEAR_PRIORITY);
+                var rule = new IpResource.NearRule(prefix, device, HostConfig.NEAR_PRIORITY);
                 ip.put(rule.key(), new Planned<>(rule, why));
             });
             var host = new FilterResource.Underlay(prefix);

@@ -52,7 +52,7 @@ public record IkeWorker(int number) {
         return 4510 + number;
     }
 
-    /** Numbered on from {@link NodeDefaults#RELAY_DEVICE}, the main daemon's. */
+    /** Numbered on from {@link HostConfig#RELAY_DEVICE}, the main daemon's. */
     public String device() {
         return "ipsec" + number;
     }

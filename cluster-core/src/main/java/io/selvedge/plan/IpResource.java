@@ -42,7 +42,7 @@ public sealed interface IpResource extends Resource {
     /**
      * Packets to a prefix pass over the rules that others, as VPNs do, have put before ours. Is
      * nothing in the kernel while there are none; stands only beside a {@link RuleToMain} of the
-     * prefix with {@link NodeDefaults#LAST_PRIORITY}.
+     * prefix with {@link HostConfig#LAST_PRIORITY}.
      */
     record Precedence(Cidr to) implements IpResource {
         @Override

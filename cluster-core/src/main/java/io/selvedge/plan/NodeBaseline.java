@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import io.selvedge.fabric.trust.View.Believed;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.replication.trust.View.Believed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
@@ -30,7 +30,7 @@ record NodeBaseline(
             Believed<FabricSettings> settings,
             @Nullable Believed<NodeGrant> own,
             SortedSet<IpAddress> unpaced,
-            NodeDefaults machine) {
+            HostConfig machine) {
         var ip = new ArrayList<Planned<IpResource>>();
         var filter = new ArrayList<Planned<FilterResource>>();
         var cni = new ArrayList<Planned<Conflist>>();
@@ -74,7 +74,7 @@ record NodeBaseline(
                 cni.add(
                         new Planned<>(
                                 new Conflist(
-                                        NodeDefaults.NETWORK,
+                                        HostConfig.NETWORK,
                                         defaults.bridge(),
                                         settings.payload().mtu(),
                                         own.payload().podCidrs()),
@@ -94,7 +94,7 @@ record NodeBaseline(
     /** What fails closed comes first, and rests on the settings alone. */
     private static void closed(
             Believed<FabricSettings> settings,
-            NodeDefaults defaults,
+            HostConfig defaults,
             boolean connector,
             SortedSet<Cidr> within,
             SortedSet<IpAddress> unpaced,
@@ -102,7 +102,7 @@ record NodeBaseline(
             List<Planned<FilterResource>> filter) {
         var closed = failClosed(settings);
         var says = settings.payload();
-        NodeDefaults.SYSCTLS.forEach(
+        HostConfig.SYSCTLS.forEach(
                 sysctl -> ip.add(new Planned<>(sysctl, new Reason("a node forwards", List.of()))));
         var forwards = new Reason("pods' packets pass these", List.of());
         var tunnels = defaults.tunnelDevices();
@@ -113,7 +113,7 @@ record NodeBaseline(
                 .forEach(device ->
                         ip.add(new Planned<>(new IpResource.Forwarder(device), forwards)));
         if (says.hasV6()) {
-            ip.add(new Planned<>(NodeDefaults.FORWARDING_V6, forwards));
+            ip.add(new Planned<>(HostConfig.FORWARDING_V6, forwards));
         }
         ip.add(new Planned<>(new IpResource.Device(defaults.ownDevice()), closed));
         filter.add(
@@ -144,15 +144,15 @@ record NodeBaseline(
     private static void besideAnotherCni(
             Believed<FabricSettings> settings,
             @Nullable Believed<NodeGrant> own,
-            NodeDefaults defaults,
+            HostConfig defaults,
             List<Planned<IpResource>> ip) {
         for (var cluster : settings.payload().clusterCidrs()) {
             ip.add(
                     new Planned<>(
                             new IpResource.RuleToTable(
                                     cluster.isV6(),
-                                    NodeDefaults.EDGE_TABLE,
-                                    NodeDefaults.EDGE_PRIORITY),
+                                    HostConfig.EDGE_TABLE,
+                                    HostConfig.EDGE_PRIORITY),
                             failClosed(settings)));
             // Without an overlay, the cloud's own packets may have to take the default route.
             if (own == null
@@ -174,7 +174,7 @@ record NodeBaseline(
     /** Where Selvedge attaches the pods, all that concerns pods and services is its own affair. */
     private static void guarded(
             Believed<FabricSettings> settings,
-            NodeDefaults defaults,
+            HostConfig defaults,
             List<Planned<IpResource>> ip,
             List<Planned<FilterResource>> filter) {
         var closed = failClosed(settings);
@@ -189,7 +189,7 @@ record NodeBaseline(
             ip.add(new Planned<>(new IpResource.Precedence(cidr), closed));
             ip.add(
                     new Planned<>(
-                            new IpResource.RuleToMain(cidr, NodeDefaults.LAST_PRIORITY), closed));
+                            new IpResource.RuleToMain(cidr, HostConfig.LAST_PRIORITY), closed));
         }
         for (var cidr : says.serviceCidrs()) {
             ip.add(new Planned<>(new IpResource.DeviceRoute(cidr, defaults.ownDevice()), closed));
@@ -203,7 +203,7 @@ record NodeBaseline(
 
     private static void granted(
             Believed<NodeGrant> own,
-            NodeDefaults defaults,
+            HostConfig defaults,
             List<Planned<IpResource>> ip,
             List<Planned<FilterResource>> filter) {
         var why = byGrant(own);
@@ -228,9 +228,7 @@ record NodeBaseline(
         }
         for (var pods : podCidrs) {
             ip.add(new Planned<>(new IpResource.Address(pods.gateway(), device), why));
-            ip.add(
-                    new Planned<>(
-                            new IpResource.RuleToMain(pods, NodeDefaults.FIRST_PRIORITY), why));
+            ip.add(new Planned<>(new IpResource.RuleToMain(pods, HostConfig.FIRST_PRIORITY), why));
             filter.add(new Planned<>(new FilterResource.OwnPods(pods), why));
             for (var other : podCidrs) {
                 if (other.isV6() == pods.isV6()) {
@@ -247,7 +245,7 @@ record NodeBaseline(
     private static void relaying(
             Believed<FabricSettings> settings,
             Believed<NodeGrant> own,
-            NodeDefaults defaults,
+            HostConfig defaults,
             List<Planned<IpResource>> ip) {
         var why = new Reason("speaks for all pods", List.of(settings.record(), own.record()));
         for (var cluster : settings.payload().clusterCidrs()) {
@@ -269,20 +267,20 @@ record NodeBaseline(
         ip.add(
                 new Planned<>(
                         new IpResource.RuleToMain(
-                                settings.payload().fabricCidr(), NodeDefaults.PAST_DAEMON_PRIORITY),
+                                settings.payload().fabricCidr(), HostConfig.PAST_DAEMON_PRIORITY),
                         why));
         for (var cluster : settings.payload().clusterCidrs()) {
             ip.add(
                     new Planned<>(
-                            new IpResource.RuleToMain(cluster, NodeDefaults.PAST_DAEMON_PRIORITY),
+                            new IpResource.RuleToMain(cluster, HostConfig.PAST_DAEMON_PRIORITY),
                             why));
             if (beside) {
                 ip.add(
                         new Planned<>(
                                 new IpResource.RuleToTable(
                                         cluster.isV6(),
-                                        NodeDefaults.EDGE_TABLE,
-                                        NodeDefaults.PAST_DAEMON_PRIORITY - 1),
+                                        HostConfig.EDGE_TABLE,
+                                        HostConfig.PAST_DAEMON_PRIORITY - 1),
                                 why));
             }
         }
@@ -291,7 +289,7 @@ record NodeBaseline(
     private static void paths(
             Believed<FabricSettings> settings,
             Believed<NodeGrant> own,
-            NodeDefaults defaults,
+            HostConfig defaults,
             List<Planned<IpResource>> ip) {
         var why = new Reason("relay or direct: a path is a route", List.of(own.record()));
         ip.add(new Planned<>(byPath(false), why));
@@ -301,21 +299,21 @@ record NodeBaseline(
         var from = own.payload().fabricAddress();
         List.of(
                         new IpResource.ProbeRule(
-                                from, NodeDefaults.PROBE_TABLE, NodeDefaults.PROBE_PRIORITY),
-                        new IpResource.ProbeStop(from, NodeDefaults.PROBE_PRIORITY + 1))
+                                from, HostConfig.PROBE_TABLE, HostConfig.PROBE_PRIORITY),
+                        new IpResource.ProbeStop(from, HostConfig.PROBE_PRIORITY + 1))
                 .forEach(rule -> ip.add(new Planned<>(rule, why)));
         if (from.isV6()) {
             var answers =
                     new IpResource.AnswerRule(
                             from,
                             defaults.directDevice(),
-                            NodeDefaults.PROBE_TABLE,
-                            NodeDefaults.PROBE_PRIORITY);
+                            HostConfig.PROBE_TABLE,
+                            HostConfig.PROBE_PRIORITY);
             ip.add(new Planned<>(answers, why));
         }
     }
 
     private static IpResource byPath(boolean v6) {
-        return new IpResource.RuleToTable(v6, NodeDefaults.PATH_TABLE, NodeDefaults.PATH_PRIORITY);
+        return new IpResource.RuleToTable(v6, HostConfig.PATH_TABLE, HostConfig.PATH_PRIORITY);
     }
 }

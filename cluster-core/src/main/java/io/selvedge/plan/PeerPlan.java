@@ -29,7 +29,7 @@ public record PeerPlan(
         @Nullable Connection connection,
         List<IpResource.PathRoute> routes,
         Reason reason,
-        Detours detours) {
+        AlternatePaths detours) {
     public PeerPlan {
         pods = List.copyOf(pods);
         routes = List.copyOf(routes);
@@ -50,11 +50,11 @@ public record PeerPlan(
                 : udp.at(udp.remoteAddresses(), detours.assigned().mainPort());
     }
 
-    PeerPlan with(Connection other, Detours others) {
+    PeerPlan with(Connection other, AlternatePaths others) {
         return new PeerPlan(peer, name, kind, address, pods, via, other, routes, reason, others);
     }
 
-    PeerPlan by(Connection other, String why, Detours others) {
+    PeerPlan by(Connection other, String why, AlternatePaths others) {
         return new PeerPlan(
                 peer,
                 name,

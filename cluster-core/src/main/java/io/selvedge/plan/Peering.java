@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import io.selvedge.fabric.trust.View.Believed;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.plan.PeerPlan.Kind;
+import io.selvedge.replication.trust.View.Believed;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.ViewDiff.Changes;
+import io.selvedge.replication.trust.View;
 import java.util.Collections;
 import java.util.Set;
 import java.util.SortedSet;

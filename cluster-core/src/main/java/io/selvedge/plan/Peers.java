@@ -2,14 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import io.selvedge.fabric.trust.View;
-import io.selvedge.fabric.trust.View.Believed;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.IpsecResource.OwnKey;
 import io.selvedge.plan.PeerPlan.Daemon;
 import io.selvedge.plan.ViewDiff.Changes;
+import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.View.Believed;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumMap;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Peers {
     private final Subject self;
-    private final NodeDefaults defaults;
+    private final HostConfig defaults;
     private final Map<Subject, Standing> standing = new HashMap<>();
     private SortedMap<Subject, PeerPlan> plans = new TreeMap<>();
     private final Map<Daemon, SortedMap<String, Planned<IpsecResource>>> resources =
@@ -35,7 +35,7 @@ final class Peers {
     private @Nullable Believed<NodeGrant> own;
     private @Nullable Believed<FabricSettings> settings;
 
-    Peers(Subject self, NodeDefaults defaults) {
+    Peers(Subject self, HostConfig defaults) {
         this.self = self;
         this.defaults = defaults;
     }

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Subject;
+import io.selvedge.replication.trust.View;
 
 /**
  * From what a node believes to its plan. Total and deterministic; the plans of two nodes with equal
@@ -16,7 +16,7 @@ public final class Planner {
      * Plans for {@code self}. Without settings nothing is planned; without a believed grant the
      * node is closed: nothing passes, no tunnel is left.
      */
-    public static Plan plan(Subject self, View view, NodeDefaults defaults) {
-        return new StandingPlan(self, defaults).next(view);
+    public static Plan plan(Subject self, View view, HostConfig defaults) {
+        return new IncrementalPlanner(self, defaults).next(view);
     }
 }

@@ -2,8 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import io.selvedge.fabric.trust.View;
-import io.selvedge.fabric.trust.View.Believed;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Payload.NodeGrant;
@@ -11,6 +9,8 @@ import io.selvedge.model.Subject;
 import io.selvedge.plan.FilterResource.Pair;
 import io.selvedge.plan.ViewDiff.Change;
 import io.selvedge.plan.ViewDiff.Changes;
+import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.View.Believed;
 import java.util.ArrayList;
 import java.util.NavigableMap;
 import java.util.Set;
@@ -76,7 +76,7 @@ final class PrefixPairs {
             next.keySet().removeAll(this.ground.filter().keySet());
         }
         next.putAll(ground.filter());
-        new Allowance(self, view, relays, touched, next).allow(beside ? Set.of() : cloud);
+        new AllowRules(self, view, relays, touched, next).allow(beside ? Set.of() : cloud);
         filter = next;
         this.ground = ground;
     }

@@ -2,14 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import io.selvedge.fabric.trust.View;
-import io.selvedge.fabric.trust.View.Believed;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.Mapping;
+import io.selvedge.model.NatMapping;
 import io.selvedge.model.Payload.Endpoint;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Observation;
 import io.selvedge.model.Subject;
+import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.View.Believed;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -24,7 +24,7 @@ record TunnelEnd(
         Believed<NodeGrant> grant,
         @Nullable Believed<Endpoint> endpoint,
         @Nullable Believed<Observation> observation,
-        @Nullable Believed<Mapping> mapping,
+        @Nullable Believed<NatMapping> mapping,
         List<Subject> connectors) {
     /** An end that somebody may look for anywhere. */
     static TunnelEnd of(View view, Subject node) {

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import io.selvedge.fabric.trust.View.Believed;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.FabricSettings;
@@ -11,6 +10,7 @@ import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.IpsecResource.Selectors;
 import io.selvedge.plan.PeerPlan.Kind;
 import io.selvedge.plan.PeerPlan.Via;
+import io.selvedge.replication.trust.View.Believed;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * The tunnel between two nodes, seen from one of them. A function of its arguments; with the ends
  * exchanged it gives the mirror image.
  */
-record TunnelPlanner(Believed<FabricSettings> settings, NodeDefaults defaults) {
+record TunnelPlanner(Believed<FabricSettings> settings, HostConfig defaults) {
     PeerPlan plan(Peering bond, TunnelEnd here, TunnelEnd there) {
         return switch (bond.kind()) {
             case CONNECTOR -> viaConnector(bond, here, there);
@@ -57,7 +57,7 @@ record TunnelPlanner(Believed<FabricSettings> settings, NodeDefaults defaults) {
         int port = named == 0 || !initiator ? Connection.IKE_PORT : named;
         var assigned =
                 fabric.ports().workers() && !mesh
-                        ? new Detours.Assigned(
+                        ? new AlternatePaths.Assigned(
                                 IkeWorker.of((initiator ? here : there).says().fabricAddress()),
                                 port)
                         : null;
@@ -87,7 +87,8 @@ record TunnelPlanner(Believed<FabricSettings> settings, NodeDefaults defaults) {
                 connection,
                 routes(here, isConnector(here) ? remote : all, defaults.relayDevice()),
                 new Reason(bond.rule(), records),
-                new Detours(elsewhere, null, fabric.ports().tcp(), assigned, false, List.of()));
+                new AlternatePaths(
+                        elsewhere, null, fabric.ports().tcp(), assigned, false, List.of()));
     }
 
     private boolean isConnector(TunnelEnd end) {
@@ -122,7 +123,7 @@ record TunnelPlanner(Believed<FabricSettings> settings, NodeDefaults defaults) {
                     null,
                     List.of(),
                     reason,
-                    new Detours(false, null, 0, null, false, byEdge));
+                    new AlternatePaths(false, null, 0, null, false, byEdge));
         }
         boolean initiator = path.initiator().equals(here.node());
         var at =
@@ -133,7 +134,7 @@ record TunnelPlanner(Believed<FabricSettings> settings, NodeDefaults defaults) {
         var punch =
                 plain != null
                         ? null
-                        : new Detours.Punch(
+                        : new AlternatePaths.Punch(
                                 Objects.requireNonNull(here.mapping()).payload(),
                                 Objects.requireNonNull(there.mapping()).payload());
         records.addAll(path.reason().records());
@@ -145,7 +146,7 @@ record TunnelPlanner(Believed<FabricSettings> settings, NodeDefaults defaults) {
                 connection(here, there, at, Selectors.meeting(local, remote)).with(transit),
                 routes,
                 new Reason(bond.rule() + "; " + path.reason().rule(), List.copyOf(records)),
-                new Detours(
+                new AlternatePaths(
                         false, punch, 0, null, transit != null && there.says().isRelay(), byEdge));
     }
 
@@ -195,7 +196,7 @@ record TunnelPlanner(Believed<FabricSettings> settings, NodeDefaults defaults) {
             @Nullable Connection connection,
             List<PathRoute> routes,
             Reason reason,
-            Detours detours) {
+            AlternatePaths detours) {
         return new PeerPlan(
                 there.node(),
                 there.says().name(),

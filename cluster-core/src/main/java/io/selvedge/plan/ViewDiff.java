@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import io.selvedge.fabric.trust.View;
-import io.selvedge.fabric.trust.View.Believed;
-import io.selvedge.fabric.trust.ViewChange;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Subject;
+import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.View.Believed;
+import io.selvedge.replication.trust.ViewChange;
 import java.util.Collections;
 import java.util.SortedMap;
 import java.util.SortedSet;

@@ -3,7 +3,7 @@
 package io.selvedge.report;
 
 import io.selvedge.model.Report.Gap;
-import io.selvedge.model.Reported;
+import io.selvedge.model.TimestampedReport;
 import io.selvedge.wire.ReportMessage.Batch;
 import io.selvedge.wire.ReportMessage.FromNode;
 import io.selvedge.wire.ReportMessage.Hello;
@@ -39,7 +39,7 @@ public record Inbox(long nonce, long epoch, SortedMap<Long, Long> upTo, boolean 
     }
 
     /** A report and the first of its numbers. */
-    public record Numbered(long number, Reported what) {}
+    public record Numbered(long number, TimestampedReport what) {}
 
     /** Numbers that the node no longer has, and that were never taken: the journal lost them. */
     public record Missing(long first, long last) {}
@@ -128,10 +128,10 @@ public record Inbox(long nonce, long epoch, SortedMap<Long, Long> upTo, boolean 
     }
 
     /** Of a gap whose beginning was taken, what lies behind that. */
-    private static Numbered rest(Reported reported, long taken, long last) {
+    private static Numbered rest(TimestampedReport reported, long taken, long last) {
         var gap = (Gap) reported.report();
         var rest = new Gap(gap.why(), last - taken, gap.since());
-        return new Numbered(taken + 1, new Reported(reported.at(), reported.hlc(), rest));
+        return new Numbered(taken + 1, new TimestampedReport(reported.at(), reported.hlc(), rest));
     }
 
     private static SortedMap<Long, Long> latest(TreeMap<Long, Long> all) {

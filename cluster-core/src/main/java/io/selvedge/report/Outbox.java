@@ -5,7 +5,7 @@ package io.selvedge.report;
 import io.selvedge.model.Hlc;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Gap;
-import io.selvedge.model.Reported;
+import io.selvedge.model.TimestampedReport;
 import io.selvedge.wire.ReportMessage;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -33,7 +33,7 @@ public final class Outbox {
 
     private final OutboxSettings settings;
     private final HybridClock clock;
-    private final Delivery delivery;
+    private final SendWindow delivery;
     private Deque<StoredReport> kept;
     private long bytes;
     private long epoch;
@@ -73,10 +73,10 @@ public final class Outbox {
             long acknowledged,
             long dropped) {}
 
-    private Outbox(OutboxReading reading, long nonce, OutboxSettings settings) {
+    private Outbox(OutboxReplay reading, long nonce, OutboxSettings settings) {
         this.settings = settings;
         this.clock = new HybridClock(reading.hlc());
-        this.delivery = new Delivery(settings);
+        this.delivery = new SendWindow(settings);
         this.kept = new ArrayDeque<>(reading.kept());
         this.bytes = cost(kept);
         this.epoch = reading.epoch();
@@ -102,12 +102,12 @@ public final class Outbox {
             Instant now,
             long nonce,
             OutboxSettings settings) {
-        return new Outbox(OutboxReading.of(lines, damaged, now), nonce, settings);
+        return new Outbox(OutboxReplay.of(lines, damaged, now), nonce, settings);
     }
 
     /** Takes a report. */
     public void add(Report report, Instant now) {
-        var next = StoredReport.of(last + 1, new Reported(now, clock.next(now), report));
+        var next = StoredReport.of(last + 1, new TimestampedReport(now, clock.next(now), report));
         kept.add(next);
         bytes += next.cost();
         last = next.last();

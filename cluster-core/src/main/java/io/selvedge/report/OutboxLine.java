@@ -3,7 +3,7 @@
 package io.selvedge.report;
 
 import io.selvedge.model.Hlc;
-import io.selvedge.model.Reported;
+import io.selvedge.model.TimestampedReport;
 import java.util.List;
 
 /** A line of the file of an outbox. The first is a {@link Head}; the file is the row of them. */
@@ -65,7 +65,7 @@ public sealed interface OutboxLine {
     record Head(long epoch, long last, Hlc hlc) implements OutboxLine {}
 
     /** A report, numbered; of epoch 0 while the outbox has none. */
-    record Entry(long epoch, long number, Reported what) implements OutboxLine {}
+    record Entry(long epoch, long number, TimestampedReport what) implements OutboxLine {}
 
     /** All reports of the epoch up to this number were acknowledged. */
     record Acknowledged(long epoch, long upTo) implements OutboxLine {}

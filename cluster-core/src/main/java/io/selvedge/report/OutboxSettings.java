@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.report;
 
-import io.selvedge.fabric.gossip.Tier;
+import io.selvedge.replication.gossip.RateClass;
 import java.time.Duration;
 
 /**
@@ -13,7 +13,7 @@ import java.time.Duration;
  * @param window batches on their way at once
  * @param resendMin the wait for an acknowledgement, first, and doubling up to
  * @param resendMax when none comes
- * @param tier of its node: all but hubs keep to a {@link JournalShare}
+ * @param tier of its node: all but hubs keep to a {@link JournalQuota}
  */
 public record OutboxSettings(
         long bytesMax,
@@ -21,7 +21,7 @@ public record OutboxSettings(
         int window,
         Duration resendMin,
         Duration resendMax,
-        Tier tier) {
+        RateClass tier) {
     /** In the long run: the default window, twice. */
     public static final int BATCHES_PER_SECOND = 32;
 
@@ -32,9 +32,9 @@ public record OutboxSettings(
                     16,
                     Duration.ofMillis(500),
                     Duration.ofSeconds(15),
-                    Tier.AUTHORITY);
+                    RateClass.AUTHORITY);
 
-    public OutboxSettings with(long bytesMax, Tier tier) {
+    public OutboxSettings with(long bytesMax, RateClass tier) {
         return new OutboxSettings(bytesMax, datagram, window, resendMin, resendMax, tier);
     }
 }

@@ -5,7 +5,7 @@ package io.selvedge.report;
 import io.selvedge.model.Hlc;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Gap;
-import io.selvedge.model.Reported;
+import io.selvedge.model.TimestampedReport;
 import io.selvedge.wire.ReportCodec;
 
 /**
@@ -14,11 +14,11 @@ import io.selvedge.wire.ReportCodec;
  * @param first the first of its numbers
  * @param size its bytes on disk and in a datagram
  */
-record StoredReport(long first, Reported what, int size) {
+record StoredReport(long first, TimestampedReport what, int size) {
     /** What a report takes on the heap beside its bytes, roughly. */
     static final int OVERHEAD = 160;
 
-    static StoredReport of(long first, Reported what) {
+    static StoredReport of(long first, TimestampedReport what) {
         return new StoredReport(first, what, ReportCodec.encode(what).size());
     }
 
@@ -68,7 +68,7 @@ record StoredReport(long first, Reported what, int size) {
         return what.hlc();
     }
 
-    private Reported withReport(Report report) {
-        return new Reported(what.at(), what.hlc(), report);
+    private TimestampedReport withReport(Report report) {
+        return new TimestampedReport(what.at(), what.hlc(), report);
     }
 }

@@ -4,18 +4,18 @@ package io.selvedge.wire;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
+import io.selvedge.model.ActiveConnectors;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.CloudAccess;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.ConnectorPorts;
-import io.selvedge.model.HeldConnectors;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Links;
 import io.selvedge.model.LocalPods;
-import io.selvedge.model.Mapping;
+import io.selvedge.model.NatMapping;
 import io.selvedge.model.Payload;
+import io.selvedge.model.PeerLatencies;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Role;
@@ -63,9 +63,9 @@ final class PayloadCodec {
                     case Payload.Roster roster -> TrustCodec.roster(roster);
                     case ServiceSpec service -> ServiceCodec.service(service);
                     case LocalPods pods -> ServiceCodec.pods(pods);
-                    case Links links -> ServiceCodec.links(links);
-                    case HeldConnectors held -> held(held);
-                    case Mapping mapping -> mapping(mapping);
+                    case PeerLatencies links -> ServiceCodec.links(links);
+                    case ActiveConnectors held -> held(held);
+                    case NatMapping mapping -> mapping(mapping);
                 };
         return Bytes.of(proto.toByteArray());
     }
@@ -297,7 +297,7 @@ final class PayloadCodec {
                 proto.getBehindNat());
     }
 
-    private static HeldConnectorsProto held(HeldConnectors held) {
+    private static HeldConnectorsProto held(ActiveConnectors held) {
         return HeldConnectorsProto.newBuilder()
                 .addAllConnectors(held.connectors().stream().map(Subject::toString).toList())
                 .build();
@@ -308,10 +308,10 @@ final class PayloadCodec {
         for (var each : proto.getConnectorsList()) {
             connectors.add(WireFields.subject("held.connectors", each));
         }
-        return WireFields.checked("held.connectors", () -> new HeldConnectors(connectors));
+        return WireFields.checked("held.connectors", () -> new ActiveConnectors(connectors));
     }
 
-    private static MappingProto mapping(Mapping mapping) {
+    private static MappingProto mapping(NatMapping mapping) {
         return MappingProto.newBuilder()
                 .setAddress(WireFields.string(mapping.address().bytes()))
                 .setPort(mapping.port())
@@ -320,7 +320,7 @@ final class PayloadCodec {
     }
 
     private static Payload mapping(MappingProto proto) throws MalformedRecord {
-        return new Mapping(
+        return new NatMapping(
                 WireFields.address("mapping.address", proto.getAddress()),
                 WireFields.number("mapping.port", proto.getPort(), 1, 0xffff),
                 proto.getVaries());

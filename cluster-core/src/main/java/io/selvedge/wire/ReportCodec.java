@@ -7,8 +7,8 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.Cause;
 import io.selvedge.model.Hlc;
 import io.selvedge.model.Report;
-import io.selvedge.model.Reported;
 import io.selvedge.model.Subject;
+import io.selvedge.model.TimestampedReport;
 import io.selvedge.wire.proto.CauseProto;
 import io.selvedge.wire.proto.DriftHealedProto;
 import io.selvedge.wire.proto.FaultProto;
@@ -33,7 +33,7 @@ public final class ReportCodec {
 
     private ReportCodec() {}
 
-    public static Bytes encode(Reported reported) {
+    public static Bytes encode(TimestampedReport reported) {
         if (reported.report() instanceof Report.Unknown(var raw)) {
             return raw;
         }
@@ -41,10 +41,10 @@ public final class ReportCodec {
     }
 
     /** What this version does not know becomes {@link Report.Unknown}, and goes on as it came. */
-    public static Reported decode(Bytes bytes) throws MalformedRecord {
+    public static TimestampedReport decode(Bytes bytes) throws MalformedRecord {
         try {
             var proto = ReportedProto.parseFrom(bytes.toArray());
-            return new Reported(
+            return new TimestampedReport(
                     WireFields.checked("reported.at", () -> Instant.ofEpochMilli(proto.getAt())),
                     hlc("reported.hlc", proto.getHlc()),
                     report(proto, bytes));
@@ -53,7 +53,7 @@ public final class ReportCodec {
         }
     }
 
-    private static ReportedProto proto(Reported reported) {
+    private static ReportedProto proto(TimestampedReport reported) {
         var proto =
                 ReportedProto.newBuilder()
                         .setAt(reported.at().toEpochMilli())

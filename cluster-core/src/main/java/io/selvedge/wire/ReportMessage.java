@@ -4,7 +4,7 @@ package io.selvedge.wire;
 
 import io.selvedge.model.Hlc;
 import io.selvedge.model.RecordKey;
-import io.selvedge.model.Reported;
+import io.selvedge.model.TimestampedReport;
 import java.util.List;
 
 /** What a node and a gateway say to each other about reports; one message a datagram. */
@@ -35,7 +35,8 @@ public sealed interface ReportMessage {
      * @param base the lowest number that the node still has
      * @param first the number of the first report
      */
-    record Batch(long epoch, long base, long first, List<Reported> reports) implements FromNode {
+    record Batch(long epoch, long base, long first, List<TimestampedReport> reports)
+            implements FromNode {
         public Batch {
             reports = List.copyOf(reports);
             if (epoch < 1 || base < 1 || first < base || reports.isEmpty()) {

@@ -6,7 +6,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordKey;
-import io.selvedge.model.Reported;
+import io.selvedge.model.TimestampedReport;
 import io.selvedge.wire.proto.AckProto;
 import io.selvedge.wire.proto.BatchProto;
 import io.selvedge.wire.proto.HelloProto;
@@ -89,7 +89,8 @@ public final class ReportMessageCodec {
                                 proto.getEpoch(), proto.getBase(), proto.getFirst(), reports));
     }
 
-    private static Reported reported(String field, ByteString bytes) throws MalformedRecord {
+    private static TimestampedReport reported(String field, ByteString bytes)
+            throws MalformedRecord {
         return ReportCodec.decode(WireFields.bytes(bytes));
     }
 

@@ -3,9 +3,9 @@
 package io.selvedge.wire;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Links;
 import io.selvedge.model.LocalPods;
 import io.selvedge.model.LocalPods.Claim;
+import io.selvedge.model.PeerLatencies;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Condition;
 import io.selvedge.model.ServiceSpec.Distribution;
@@ -216,13 +216,13 @@ final class ServiceCodec {
                 Math.min(WireFields.count("pods.since", proto.getSince()), 1L << 40));
     }
 
-    static LinksProto links(Links links) {
+    static LinksProto links(PeerLatencies links) {
         var proto = LinksProto.newBuilder();
         links.distances().forEach((peer, far) -> proto.addPeers(peer.toString()).addDistances(far));
         return proto.build();
     }
 
-    static Links links(LinksProto proto) throws MalformedRecord {
+    static PeerLatencies links(LinksProto proto) throws MalformedRecord {
         WireFields.number(
                 "links.distances",
                 proto.getDistancesCount(),
@@ -233,9 +233,12 @@ final class ServiceCodec {
             distances.put(
                     WireFields.subject("links.peers", proto.getPeers(i)),
                     WireFields.number(
-                            "links.distances", proto.getDistances(i), 0, Links.DISTANCE_MAX));
+                            "links.distances",
+                            proto.getDistances(i),
+                            0,
+                            PeerLatencies.DISTANCE_MAX));
         }
-        return new Links(distances);
+        return new PeerLatencies(distances);
     }
 
     private static <T> T numbered(List<T> all, int number, T ofNewerVersions) {

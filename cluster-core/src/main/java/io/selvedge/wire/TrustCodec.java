@@ -3,8 +3,8 @@
 package io.selvedge.wire;
 
 import com.google.protobuf.ByteString;
+import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Limits;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.TrustBundle.Authority;
 import io.selvedge.model.RecordKey;
@@ -61,8 +61,9 @@ final class TrustCodec {
     private static AuthorityProto authority(Authority authority) {
         var proto = AuthorityProto.newBuilder().setKey(WireFields.string(authority.key().bytes()));
         switch (authority.limits()) {
-            case Limits.Everything() -> proto.setEverything(EverythingProto.getDefaultInstance());
-            case Limits.OfSites(var sites, var podCidrs, var fabricCidr) ->
+            case AuthorityConstraints.Everything() ->
+                    proto.setEverything(EverythingProto.getDefaultInstance());
+            case AuthorityConstraints.OfSites(var sites, var podCidrs, var fabricCidr) ->
                     proto.setOfSites(
                             SitesProto.newBuilder()
                                     .addAllSites(sites)
@@ -78,17 +79,17 @@ final class TrustCodec {
     }
 
     /** Limits that are missing, or of a kind not known here, are refused: none is too many. */
-    private static Limits limits(AuthorityProto proto) throws MalformedRecord {
+    private static AuthorityConstraints limits(AuthorityProto proto) throws MalformedRecord {
         return switch (proto.getLimitsCase()) {
-            case EVERYTHING -> new Limits.Everything();
+            case EVERYTHING -> new AuthorityConstraints.Everything();
             case OF_SITES -> sites(proto.getOfSites());
             case LIMITS_NOT_SET ->
                     throw new MalformedRecord("trust.authorities.limits", "are not known");
         };
     }
 
-    private static Limits sites(SitesProto proto) throws MalformedRecord {
-        return new Limits.OfSites(
+    private static AuthorityConstraints sites(SitesProto proto) throws MalformedRecord {
+        return new AuthorityConstraints.OfSites(
                 WireFields.set("trust.authorities.sites", proto.getSitesList(), WireFields::name),
                 WireFields.cidrs("trust.authorities.pod_cidrs", proto.getPodCidrsList()),
                 WireFields.cidr("trust.authorities.fabric_cidr", proto.getFabricCidr()));

@@ -4,7 +4,7 @@ package io.selvedge.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.fabric.index.RecordSet.Merged;
+import io.selvedge.replication.index.RecordSet.Merged;
 import io.selvedge.wire.MalformedRecord;
 import org.junit.jupiter.api.Test;
 

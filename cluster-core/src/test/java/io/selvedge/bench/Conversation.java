@@ -2,15 +2,15 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.fabric.gossip.Gossip;
-import io.selvedge.fabric.gossip.Gossip.Nearness;
-import io.selvedge.fabric.gossip.GossipSettings;
-import io.selvedge.fabric.gossip.Quota;
-import io.selvedge.fabric.gossip.Tier;
-import io.selvedge.fabric.index.RecordSet;
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.trust.Subscriptions;
 import io.selvedge.model.Subject;
+import io.selvedge.replication.gossip.Gossip;
+import io.selvedge.replication.gossip.Gossip.Nearness;
+import io.selvedge.replication.gossip.GossipSettings;
+import io.selvedge.replication.gossip.Quota;
+import io.selvedge.replication.gossip.RateClass;
+import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.Subscriptions;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Collection;
@@ -44,8 +44,8 @@ final class Conversation {
         var records = HeldRecords.signed(fabric.statementsOfEdge());
         connector = node(records, Subscriptions.ALL);
         edge = node(records, fabric.ofEdge().subscriptions(EDGE));
-        meet(connector, "cloud", EDGE, new Nearness("site-0", Tier.EDGE));
-        meet(edge, "site-0", CONNECTOR, new Nearness("cloud", Tier.AUTHORITY));
+        meet(connector, "cloud", EDGE, new Nearness("site-0", RateClass.EDGE));
+        meet(edge, "site-0", CONNECTOR, new Nearness("cloud", RateClass.AUTHORITY));
         for (int i = 0; i < 10; i++) {
             ask();
         }
@@ -62,7 +62,8 @@ final class Conversation {
     private void meet(Gossip gossip, String site, Subject other, Nearness nearness) {
         var live = new TreeMap<>(Map.of(other, nearness));
         gossip.on(
-                new Gossip.Neighbours(site, nearness.hub() ? Tier.EDGE : Tier.AUTHORITY, live),
+                new Gossip.Neighbours(
+                        site, nearness.hub() ? RateClass.EDGE : RateClass.AUTHORITY, live),
                 now,
                 random);
     }

@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.fabric.index.RecordSet;
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.record.Signer;
-import io.selvedge.fabric.record.Statement;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordKey;
+import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.Signer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -40,7 +40,7 @@ final class HeldRecords {
         }
     }
 
-    static List<SignedRecord> signed(Collection<Statement> statements) {
+    static List<SignedRecord> signed(Collection<DecodedRecord> statements) {
         return statements.stream()
                 .map(said ->
                         new Unsigned(said.header().writer()).sign(said.header(), said.payload()))

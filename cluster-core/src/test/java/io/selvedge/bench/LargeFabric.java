@@ -2,8 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.fabric.record.Statement;
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Header;
@@ -15,6 +13,8 @@ import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.trust.View;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,25 +52,25 @@ final class LargeFabric {
     }
 
     /** The scope of a node after its endpoint moved. */
-    Map<Scope, List<Statement>> moved(int number, long sequence) {
+    Map<Scope, List<DecodedRecord>> moved(int number, long sequence) {
         return Map.of(new Scope.OfNode(subject(number)), node(number, 1, sequence));
     }
 
     /** The scope of a node after the authority granted it anew. */
-    Map<Scope, List<Statement>> granted(int number, long sequence) {
+    Map<Scope, List<DecodedRecord>> granted(int number, long sequence) {
         return Map.of(new Scope.OfNode(subject(number)), node(number, sequence, 1));
     }
 
-    List<Statement> statements() {
+    List<DecodedRecord> statements() {
         return statements(edges);
     }
 
-    List<Statement> statementsOfEdge() {
+    List<DecodedRecord> statementsOfEdge() {
         return statements(community);
     }
 
-    private List<Statement> statements(int last) {
-        var statements = new ArrayList<Statement>();
+    private List<DecodedRecord> statements(int last) {
+        var statements = new ArrayList<DecodedRecord>();
         statements.add(settings());
         for (int number = 0; number <= last; number++) {
             statements.addAll(node(number, 1, 1));
@@ -92,7 +92,7 @@ final class LargeFabric {
         return statements;
     }
 
-    private static Statement settings() {
+    private static DecodedRecord settings() {
         return statement(
                 new Subject("plant", "fabric"),
                 AUTHORITY,
@@ -107,7 +107,7 @@ final class LargeFabric {
                 1);
     }
 
-    private List<Statement> node(int number, long granted, long moved) {
+    private List<DecodedRecord> node(int number, long granted, long moved) {
         var node = subject(number);
         var scope = new Scope.OfNode(node);
         var role = number == 0 ? List.of(Role.CLOUD, Role.CONNECTOR) : List.of(Role.EDGE);
@@ -131,7 +131,7 @@ final class LargeFabric {
     }
 
     /** Where a node says it is; elsewhere in each version. */
-    Statement endpoint(int number, long version) {
+    DecodedRecord endpoint(int number, long version) {
         var addresses = List.of(address(0xc0a80000 + number), address(0x0b000000 + (int) version));
         return statement(
                 subject(number),
@@ -141,9 +141,9 @@ final class LargeFabric {
                 version);
     }
 
-    private static Statement statement(
+    private static DecodedRecord statement(
             Subject subject, RecordKey writer, Scope scope, Payload payload, long sequence) {
-        return new Statement(
+        return new DecodedRecord(
                 new Header(payload.type(), subject, writer, scope, new Version(1, sequence)),
                 payload);
     }

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.fabric.index.RecordSet.Merged;
-import io.selvedge.fabric.record.SignedRecord;
+import io.selvedge.replication.index.RecordSet.Merged;
+import io.selvedge.replication.record.SignedRecord;
 import org.openjdk.jmh.annotations.Benchmark;
 
 /** What a record costs that arrives at an edge in a Community of 100, once it is verified. */

@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.fabric.trust.View;
-import io.selvedge.plan.NodeDefaults;
+import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.IncrementalPlanner;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.Planner;
-import io.selvedge.plan.StandingPlan;
+import io.selvedge.replication.trust.View;
 import java.util.List;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.Param;
@@ -14,8 +14,8 @@ import org.openjdk.jmh.annotations.Setup;
 
 /** What planning costs in a fabric of 10,000 edges in Communities of 100. */
 public class PlanBenchmark extends Cost {
-    private static final NodeDefaults DEFAULTS =
-            new NodeDefaults(
+    private static final HostConfig DEFAULTS =
+            new HostConfig(
                     "ipsec0",
                     "ipsec1",
                     "selvedge0",
@@ -39,13 +39,13 @@ public class PlanBenchmark extends Cost {
 
     private final LargeFabric fabric = new LargeFabric(10_000, 100);
     private View view = fabric.ofEdge();
-    private StandingPlan standing = new StandingPlan(LargeFabric.subject(1), DEFAULTS);
+    private IncrementalPlanner standing = new IncrementalPlanner(LargeFabric.subject(1), DEFAULTS);
     private long sequence = 1;
 
     @Setup
     public void hold() {
         view = who == Who.EDGE ? fabric.ofEdge() : fabric.all();
-        standing = new StandingPlan(LargeFabric.subject(number()), DEFAULTS);
+        standing = new IncrementalPlanner(LargeFabric.subject(number()), DEFAULTS);
         standing.next(view);
     }
 

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.fabric.record.RecordVerifier;
-import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.model.Bytes;
+import io.selvedge.replication.record.RecordVerifier;
+import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.testing.TestKeys;
 import io.selvedge.wire.MalformedRecord;
 import org.openjdk.jmh.annotations.Benchmark;

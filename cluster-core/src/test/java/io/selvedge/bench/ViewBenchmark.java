@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.fabric.record.Statement;
-import io.selvedge.fabric.trust.View;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.trust.View;
 import java.util.List;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.Param;
@@ -20,7 +20,7 @@ public class ViewBenchmark extends Cost {
     @Param public Who who = Who.EDGE;
 
     private final LargeFabric fabric = new LargeFabric(10_000, 100);
-    private List<Statement> statements = List.of();
+    private List<DecodedRecord> statements = List.of();
     private View view = fabric.ofEdge();
     private long sequence = 1;
 

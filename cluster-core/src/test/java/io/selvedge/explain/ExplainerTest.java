@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.selvedge.explain.Explanation.Link;
 import io.selvedge.explain.Explanation.Reached;
 import io.selvedge.explain.Explanation.State;
-import io.selvedge.fabric.trust.View;
 import io.selvedge.paths.Health;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerHealth.Fault;
@@ -18,6 +17,7 @@ import io.selvedge.paths.PeerPath.Way;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
+import io.selvedge.replication.trust.View;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -211,7 +211,8 @@ class ExplainerTest {
 
     private Explanation explain(String target) {
         var plan = Fabrics.plan(1, view);
-        return Explainer.explain(new Circumstances(view, plan, paths, health, faults, NOW), target);
+        return Explainer.explain(
+                new ExplainContext(view, plan, paths, health, faults, NOW), target);
     }
 
     private static Reached reached(Explanation explanation, Link link) {

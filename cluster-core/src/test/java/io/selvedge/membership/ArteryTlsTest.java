@@ -30,7 +30,8 @@ class ArteryTlsTest {
         try (var nodes = new TestNodes(folder)) {
             var settings = nodes.cloud(CLOUD1);
             var system =
-                    ActorSystem.create("selvedge", ClusterConfig.render(settings, Tenant.NONE));
+                    ActorSystem.create(
+                            "selvedge", ClusterConfig.render(settings, ClusterComponent.NONE));
             try (var old = dial(settings, "TLSv1.2");
                     var newest = dial(settings, "TLSv1.3")) {
                 assertThatThrownBy(old::startHandshake).hasMessageContaining("protocol_version");
@@ -46,12 +47,13 @@ class ArteryTlsTest {
     void whoIsOfAnotherCaIsToldFromWhoIsSilent() throws Exception {
         try (var nodes = new TestNodes(folder)) {
             var settings = nodes.cloud(CLOUD1);
-            var own = new ForeignCa(nodes.stores(nodes.authority, EDGE1));
-            var other = new ForeignCa(nodes.stores(TestNodes.newAuthority(), EDGE1));
+            var own = new CaMismatchDetector(nodes.stores(nodes.authority, EDGE1));
+            var other = new CaMismatchDetector(nodes.stores(TestNodes.newAuthority(), EDGE1));
             var door = new InetSocketAddress(CLOUD1.toInetAddress(), settings.port());
             assertThat(other.answersAt(door)).as("nobody is there").isFalse();
             var system =
-                    ActorSystem.create("selvedge", ClusterConfig.render(settings, Tenant.NONE));
+                    ActorSystem.create(
+                            "selvedge", ClusterConfig.render(settings, ClusterComponent.NONE));
             try {
                 await().until(() -> other.answersAt(door));
                 assertThat(own.answersAt(door)).isFalse();
@@ -66,7 +68,8 @@ class ArteryTlsTest {
         try (var nodes = new TestNodes(folder)) {
             var settings = nodes.cloud(CLOUD1);
             var system =
-                    ActorSystem.create("selvedge", ClusterConfig.render(settings, Tenant.NONE));
+                    ActorSystem.create(
+                            "selvedge", ClusterConfig.render(settings, ClusterComponent.NONE));
             var random = new SecureRandom();
             var keys = IkeKeys.generate(random);
             var longAgo =

@@ -44,7 +44,7 @@ class ClusterConfigTest {
     @Test
     void aNodesSettingsLieOverOursAndOursOverAkkas() throws Exception {
         try (var nodes = new TestNodes(folder)) {
-            var config = ClusterConfig.render(nodes.edge(EDGE1, "plant-a"), Tenant.NONE);
+            var config = ClusterConfig.render(nodes.edge(EDGE1, "plant-a"), ClusterComponent.NONE);
             var artery = config.getConfig("akka.remote.artery");
             assertThat(artery.getString("canonical.hostname")).isEqualTo("127.0.77.11");
             assertThat(artery.getString("transport")).isEqualTo("tls-tcp");
@@ -60,7 +60,7 @@ class ClusterConfigTest {
     @Test
     void anEdgeAsksTheCloudOnceMoreBeforeItJoinsAfresh() throws Exception {
         try (var nodes = new TestNodes(folder)) {
-            var config = ClusterConfig.render(nodes.edge(EDGE1, "plant-a"), Tenant.NONE);
+            var config = ClusterConfig.render(nodes.edge(EDGE1, "plant-a"), ClusterComponent.NONE);
             assertThat(
                             config.getDuration(
                                     "akka.cluster.multi-data-center.failure-detector.heartbeat-interval"))
@@ -73,11 +73,11 @@ class ClusterConfigTest {
     void aNodeMayHaveAnAddressOfIpv6() throws Exception {
         try (var nodes = new TestNodes(folder)) {
             var node = IpAddress.parse("fd71::a");
-            var config = ClusterConfig.render(nodes.edge(node, "plant-a"), Tenant.NONE);
+            var config = ClusterConfig.render(nodes.edge(node, "plant-a"), ClusterComponent.NONE);
             var host = config.getString("akka.remote.artery.canonical.hostname");
-            var address = new Address("akka", ClusterPlane.SYSTEM, host, 2551);
+            var address = new Address("akka", AkkaClusterManager.SYSTEM, host, 2551);
             assertThat(AddressFromURIString.parse(address.toString())).isEqualTo(address);
-            assertThat(Host.parse(host)).isEqualTo(node);
+            assertThat(AkkaHost.parse(host)).isEqualTo(node);
         }
     }
 
@@ -111,8 +111,12 @@ class ClusterConfigTest {
     @Test
     void downingIsTheResolverInTheCloudAndNothingOnEdges() throws Exception {
         try (var nodes = new TestNodes(folder)) {
-            assertThat(downs(ClusterConfig.render(nodes.cloud(CLOUD1), Tenant.NONE))).isTrue();
-            assertThat(downs(ClusterConfig.render(nodes.edge(EDGE1, "plant-a"), Tenant.NONE)))
+            assertThat(downs(ClusterConfig.render(nodes.cloud(CLOUD1), ClusterComponent.NONE)))
+                    .isTrue();
+            assertThat(
+                            downs(
+                                    ClusterConfig.render(
+                                            nodes.edge(EDGE1, "plant-a"), ClusterComponent.NONE)))
                     .isFalse();
         }
     }

@@ -40,7 +40,7 @@ final class TestNodes implements AutoCloseable {
     final CertificateAuthority authority = newAuthority();
     final int port = freePort();
     private final Path folder;
-    private final List<ClusterPlane> planes = new ArrayList<>();
+    private final List<AkkaClusterManager> planes = new ArrayList<>();
 
     TestNodes(Path folder) {
         this.folder = folder;
@@ -70,20 +70,21 @@ final class TestNodes implements AutoCloseable {
         return TlsStores.write(Files.createTempDirectory(folder, "node"), identity, RANDOM);
     }
 
-    ClusterPlane start(ClusterSettings settings) {
+    AkkaClusterManager start(ClusterSettings settings) {
         return start(settings, () -> true);
     }
 
-    ClusterPlane start(ClusterSettings settings, InReach inReach) {
-        return start(settings, inReach, Tenant.NONE);
+    AkkaClusterManager start(ClusterSettings settings, ReachableNodes inReach) {
+        return start(settings, inReach, ClusterComponent.NONE);
     }
 
-    ClusterPlane start(ClusterSettings settings, Tenant tenant) {
+    AkkaClusterManager start(ClusterSettings settings, ClusterComponent tenant) {
         return start(settings, () -> true, tenant);
     }
 
-    ClusterPlane start(ClusterSettings settings, InReach inReach, Tenant tenant) {
-        var plane = ClusterPlane.start(settings, TIMINGS, inReach, tenant);
+    AkkaClusterManager start(
+            ClusterSettings settings, ReachableNodes inReach, ClusterComponent tenant) {
+        var plane = AkkaClusterManager.start(settings, TIMINGS, inReach, tenant);
         planes.add(plane);
         return plane;
     }
@@ -91,7 +92,7 @@ final class TestNodes implements AutoCloseable {
     /**
      * {@code address status} of each member that the plane sees, an unreachable one in brackets.
      */
-    static List<String> seenBy(ClusterPlane plane) {
+    static List<String> seenBy(AkkaClusterManager plane) {
         return plane.members().stream()
                 .map(member -> {
                     var host = member.address().substring(0, member.address().indexOf(':'));
@@ -104,7 +105,7 @@ final class TestNodes implements AutoCloseable {
 
     @Override
     public void close() {
-        planes.forEach(ClusterPlane::close);
+        planes.forEach(AkkaClusterManager::close);
     }
 
     private ClusterSettings settings(
@@ -121,11 +122,11 @@ final class TestNodes implements AutoCloseable {
     }
 
     /** A cloud node that has tunnels to these edges. */
-    ClusterPlane startCloud(List<IpAddress> edges) throws IOException {
+    AkkaClusterManager startCloud(List<IpAddress> edges) throws IOException {
         var plane =
                 start(
                         cloud(CLOUD1),
-                        new InReach() {
+                        new ReachableNodes() {
                             @Override
                             public boolean cloud() {
                                 return true;

@@ -5,13 +5,13 @@ package io.selvedge.paths;
 import static io.selvedge.plan.Fabrics.subject;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.fabric.record.Statement;
-import io.selvedge.model.HeldConnectors;
+import io.selvedge.model.ActiveConnectors;
 import io.selvedge.plan.Connectors;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
 import io.selvedge.plan.Plan;
+import io.selvedge.replication.record.DecodedRecord;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,7 +38,7 @@ class ConnectorFailoverTest {
     private final Random random = new Random(7);
     private long now;
 
-    private static List<Statement> fabric(int... edges) {
+    private static List<DecodedRecord> fabric(int... edges) {
         var shapes =
                 IntStream.concat(IntStream.of(SECOND), IntStream.of(edges))
                         .mapToObj(
@@ -69,7 +69,7 @@ class ConnectorFailoverTest {
         assertThat(edge.done()).isEmpty();
         assertThat(edge.said())
                 .containsExactly(
-                        new HeldConnectors(
+                        new ActiveConnectors(
                                 Connectors.preferred(
                                         subject(1), List.of(subject(0), subject(SECOND)))));
     }
@@ -84,7 +84,7 @@ class ConnectorFailoverTest {
         assertThat(edge.takes()).isNotIn(edge.best(), "none");
         assertThat(edge.said())
                 .singleElement()
-                .matches(said -> said instanceof HeldConnectors(var held) && held.size() == 1);
+                .matches(said -> said instanceof ActiveConnectors(var held) && held.size() == 1);
     }
 
     @Test
@@ -314,9 +314,9 @@ class ConnectorFailoverTest {
     void n7_aConnectorPassesOnWhatIsForAnEdgeThatHasLeftIt() {
         var records = new ArrayList<>(fabric(1));
         var held = Fabrics.plan(0, Fabrics.view(records));
-        records.add(Fabrics.word(1, new HeldConnectors(List.of(subject(SECOND)))));
+        records.add(Fabrics.word(1, new ActiveConnectors(List.of(subject(SECOND)))));
         var left = Fabrics.plan(0, Fabrics.view(records));
-        LongFunction<Observed> seen = packets -> seen(held, fromEdge(held, 1, packets, true));
+        LongFunction<ObservedPaths> seen = packets -> seen(held, fromEdge(held, 1, packets, true));
 
         var logic = new PathLogic(new ProbeLog());
 
@@ -324,11 +324,11 @@ class ConnectorFailoverTest {
         assertThat(logic.step(left, seen.apply(2), 3_000).actions())
                 .as("a word from before the tunnel")
                 .noneMatch(PathAction.Terminate.class::isInstance);
-        logic.step(held, seen.apply(3), Handover.YOUNG_MILLIS);
-        assertThat(logic.step(left, seen.apply(4), Handover.YOUNG_MILLIS + 1).actions())
+        logic.step(held, seen.apply(3), ConnectorHandover.YOUNG_MILLIS);
+        assertThat(logic.step(left, seen.apply(4), ConnectorHandover.YOUNG_MILLIS + 1).actions())
                 .anyMatch(PathAction.Terminate.class::isInstance);
 
-        var nothing = new Observed(List.of(), List.of(), new TreeSet<>());
+        var nothing = new ObservedPaths(List.of(), List.of(), new TreeSet<>());
         assertThat(logic.step(left, nothing, 20_000).routes().keySet())
                 .anyMatch(route -> route.startsWith("path " + Fabrics.pods(1)));
         assertThat(logic.step(held, nothing, 21_000).routes())
@@ -342,10 +342,13 @@ class ConnectorFailoverTest {
         var logic = new PathLogic(new ProbeLog());
         var clock = new AtomicLong();
         var back = fromEdge(plan, 2, 1, false);
-        Function<Observed, List<Long>> ended =
+        Function<ObservedPaths, List<Long>> ended =
                 observed ->
                         logic
-                                .step(plan, observed, clock.addAndGet(Handover.QUIET_MILLIS))
+                                .step(
+                                        plan,
+                                        observed,
+                                        clock.addAndGet(ConnectorHandover.QUIET_MILLIS))
                                 .actions()
                                 .stream()
                                 .flatMap(action ->
@@ -364,19 +367,19 @@ class ConnectorFailoverTest {
         assertThat(ended.apply(seen(plan, fromEdge(plan, 1, 6, true), back))).containsExactly(1L);
     }
 
-    private static Observed seen(Plan plan, Association... associations) {
-        return new Observed(List.of(associations), List.of(), new TreeSet<>()).adoptedBy(plan);
+    private static ObservedPaths seen(Plan plan, IkeSa... associations) {
+        return new ObservedPaths(List.of(associations), List.of(), new TreeSet<>()).adoptedBy(plan);
     }
 
     /** As the connector of a plan sees it, with a second child or without. */
-    private static Association fromEdge(Plan plan, long id, long packets, boolean isWide) {
+    private static IkeSa fromEdge(Plan plan, long id, long packets, boolean isWide) {
         var connection =
                 Objects.requireNonNull(
                         Objects.requireNonNull(plan.peers().get(subject(1))).connection());
         var wide = Objects.requireNonNull(connection.transit());
         var children =
                 List.of(
-                        new Association.Child(
+                        new IkeSa.Child(
                                 2 * id,
                                 connection.localSelectors(),
                                 connection.remoteSelectors(),
@@ -384,13 +387,13 @@ class ConnectorFailoverTest {
                                 "",
                                 isWide ? 1 : packets,
                                 0),
-                        new Association.Child(
+                        new IkeSa.Child(
                                 2 * id + 1, wide.local(), wide.remote(), "", "", packets, 0));
-        return new Association(
+        return new IkeSa(
                 id,
                 connection.name(),
                 "node1",
-                Association.State.ESTABLISHED,
+                IkeSa.State.ESTABLISHED,
                 false,
                 Fabrics.underlay(0),
                 Fabrics.underlay(1),

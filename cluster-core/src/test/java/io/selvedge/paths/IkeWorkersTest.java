@@ -13,8 +13,8 @@ import io.selvedge.plan.IpResource.PathRoute;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.IpsecResource.Selectors;
 import io.selvedge.plan.OverTcp;
-import io.selvedge.plan.PastWorkers;
 import io.selvedge.plan.Plan;
+import io.selvedge.plan.WorkerBypassPlan;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,7 +55,7 @@ class IkeWorkersTest {
     @Test
     void theMainDaemonHoldsWhatItWouldWithoutThemAndNobodyElseRunsAny() {
         assertThat(connector.relay().keySet()).isEqualTo(plan(0, false).relay().keySet());
-        assertThat(connection(PastWorkers.of(edge, Set.of(subject(0))), 0))
+        assertThat(connection(WorkerBypassPlan.of(edge, Set.of(subject(0))), 0))
                 .isEqualTo(connection(plan(1, false), 0));
         assertThat(worker.share(plan(0, false))).isEmpty();
         assertThat(worker.share(edge)).isEmpty();
@@ -110,13 +110,13 @@ class IkeWorkersTest {
     void aNewTunnelThatHearsNothingIsGivenTheTimeOfAConnectorsLook() {
         var firstEnded = IntStream.range(0, 30).filter(this::isEndedUnanswered).findFirst();
 
-        assertThat(firstEnded).hasValue((int) SilentTunnels.UNROUTED.toSeconds());
+        assertThat(firstEnded).hasValue((int) StaleSaDetector.UNROUTED.toSeconds());
     }
 
     private boolean isEndedUnanswered(int second) {
         var connection = connection(edge, 0);
         var child =
-                new Association.Child(
+                new IkeSa.Child(
                         1,
                         connection.localSelectors(),
                         connection.remoteSelectors(),
@@ -125,11 +125,11 @@ class IkeWorkersTest {
                         0,
                         5L * second);
         var own =
-                new Association(
+                new IkeSa(
                         1,
                         connection.name(),
                         connection.remoteId(),
-                        Association.State.ESTABLISHED,
+                        IkeSa.State.ESTABLISHED,
                         true,
                         Fabrics.underlay(1),
                         Fabrics.underlay(0),
@@ -151,7 +151,7 @@ class IkeWorkersTest {
                     .filter(knock -> answering.test(knock.port()))
                     .flatMap(knock -> Stream.of(knock, knock))
                     .forEach(knock -> logic.answered(knock, now));
-            kept = OverTcp.of(PastWorkers.of(edge, steps.pastWorkers()), steps.blocked());
+            kept = OverTcp.of(WorkerBypassPlan.of(edge, steps.pastWorkers()), steps.blocked());
             int port = connection(kept, 0).remotePort();
             if (ports.isEmpty() || ports.getLast() != port) {
                 ports.add(port);
@@ -160,7 +160,7 @@ class IkeWorkersTest {
         return ports;
     }
 
-    private Stream<String> devices(Association... standing) {
+    private Stream<String> devices(IkeSa... standing) {
         return logic.step(connector, seen(standing), 0).routes().values().stream()
                 .flatMap(each ->
                         each.resource() instanceof PathRoute route
@@ -168,12 +168,13 @@ class IkeWorkersTest {
                                 : Stream.empty());
     }
 
-    private Observed seen(Association... standing) {
-        return new Observed(List.of(standing), List.of(), new TreeSet<>()).adoptedBy(connector);
+    private ObservedPaths seen(IkeSa... standing) {
+        return new ObservedPaths(List.of(standing), List.of(), new TreeSet<>())
+                .adoptedBy(connector);
     }
 
     /** The connector's end of the edge's. */
-    private Association tunnel(int seconds, boolean withTransit) {
+    private IkeSa tunnel(int seconds, boolean withTransit) {
         var connection = connection(connector, 1);
         var children =
                 Stream.<Selectors>of(
@@ -181,14 +182,13 @@ class IkeWorkersTest {
                                         connection.localSelectors(), connection.remoteSelectors()),
                                 Objects.requireNonNull(connection.transit()))
                         .limit(withTransit ? 2 : 1)
-                        .map(each ->
-                                new Association.Child(1, each.local(), each.remote(), "", "", 1, 1))
+                        .map(each -> new IkeSa.Child(1, each.local(), each.remote(), "", "", 1, 1))
                         .toList();
-        return new Association(
+        return new IkeSa(
                 1,
                 connection.name(),
                 connection.remoteId(),
-                Association.State.ESTABLISHED,
+                IkeSa.State.ESTABLISHED,
                 false,
                 Fabrics.underlay(0),
                 Fabrics.underlay(1),

@@ -15,7 +15,7 @@ import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.Uplink;
-import io.selvedge.plan.WayOut;
+import io.selvedge.plan.UplinkChoice;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -81,7 +81,7 @@ class LastWaysTest {
         var _ = play(List.of(0, 3), List.of(3));
         assertThat(relay()).isEqualTo(peer(3).name());
 
-        var anew = association(0, Association.State.CONNECTING, List.of());
+        var anew = association(0, IkeSa.State.CONNECTING, List.of());
         var _ = logic.step(plan, seen(Stream.of(anew, standing(3, true))), now);
         assertThat(relay()).as("the dead tunnel is begun anew").isEqualTo(peer(3).name());
 
@@ -94,12 +94,17 @@ class LastWaysTest {
         plan = plan(2);
         var stands = seen(Stream.of(standing(0, true), standing(1, true)));
         var moving =
-                new WayOut(List.of(WIFI), List.of(WIFI, LTE), null, false, List.of())
+                new UplinkChoice(List.of(WIFI), List.of(WIFI, LTE), null, false, List.of())
                         .of(plan, HostNetwork.UNKNOWN);
         assertThat(ended(logic.step(moving, stands.adoptedBy(moving), 0).actions())).isEmpty();
 
         plan =
-                new WayOut(List.of(WIFI), List.of(WIFI, LTE), null, false, List.of(LTE.address()))
+                new UplinkChoice(
+                                List.of(WIFI),
+                                List.of(WIFI, LTE),
+                                null,
+                                false,
+                                List.of(LTE.address()))
                         .of(plan, HostNetwork.UNKNOWN);
         var steps = logic.step(plan, stands.adoptedBy(plan), 1);
         assertThat(ended(steps.actions())).containsOnly(peer(0).name(), peer(1).name());
@@ -146,20 +151,20 @@ class LastWaysTest {
         return String.valueOf(Objects.requireNonNull(logic.path(peer(2).name())).course().relay());
     }
 
-    private Observed seen(Stream<Association> associations) {
+    private ObservedPaths seen(Stream<IkeSa> associations) {
         var all = associations.toList();
-        Predicate<Association> toConnector = each -> each.remoteId().equals(peer(0).name());
-        return new Observed(
+        Predicate<IkeSa> toConnector = each -> each.remoteId().equals(peer(0).name());
+        return new ObservedPaths(
                         all.stream().filter(toConnector).toList(),
                         all.stream().filter(toConnector.negate()).toList(),
                         Collections.emptySortedSet())
                 .adoptedBy(plan);
     }
 
-    private Association standing(int number, boolean answers) {
+    private IkeSa standing(int number, boolean answers) {
         var connection = Objects.requireNonNull(peer(number).connection());
         var own =
-                new Association.Child(
+                new IkeSa.Child(
                         number + 1,
                         connection.localSelectors(),
                         connection.remoteSelectors(),
@@ -170,18 +175,15 @@ class LastWaysTest {
         var wide =
                 Optional.ofNullable(connection.transit()).stream()
                         .map(all ->
-                                new Association.Child(
+                                new IkeSa.Child(
                                         number + 11, all.local(), all.remote(), "", "", 0, 0));
         return association(
-                number,
-                Association.State.ESTABLISHED,
-                Stream.concat(Stream.of(own), wide).toList());
+                number, IkeSa.State.ESTABLISHED, Stream.concat(Stream.of(own), wide).toList());
     }
 
-    private Association association(
-            int number, Association.State state, List<Association.Child> children) {
+    private IkeSa association(int number, IkeSa.State state, List<IkeSa.Child> children) {
         var connection = Objects.requireNonNull(peer(number).connection());
-        return new Association(
+        return new IkeSa(
                 number + 1,
                 connection.name(),
                 connection.remoteId(),

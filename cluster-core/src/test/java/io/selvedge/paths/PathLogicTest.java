@@ -4,7 +4,6 @@ package io.selvedge.paths;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.PathAction.Initiate;
@@ -19,6 +18,7 @@ import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.Planned;
+import io.selvedge.replication.trust.View;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,8 +48,8 @@ class PathLogicTest {
 
     private final ProbeLog probes = new ProbeLog();
     private final PathLogic logic = new PathLogic(probes);
-    private final List<Association> relay = List.of(up(1, connection(0)));
-    private final List<Association> direct = List.of(up(2, connection(2)));
+    private final List<IkeSa> relay = List.of(up(1, connection(0)));
+    private final List<IkeSa> direct = List.of(up(2, connection(2)));
 
     @Test
     void initiatesWhatIsPlannedAndMissing() {
@@ -113,7 +113,7 @@ class PathLogicTest {
         var toConnector = peer(0).routes().stream().map(IpResource::key).toList();
         assertThat(toConnector).isNotEmpty();
         assertThat(step(direct, none(), 0).routes().keySet()).containsAll(toConnector);
-        var cutOff = logic.step(plan, new Observed(List.of(), direct, none()), 100);
+        var cutOff = logic.step(plan, new ObservedPaths(List.of(), direct, none()), 100);
         assertThat(cutOff.routes().keySet()).doesNotContainAnyElementsOf(toConnector);
     }
 
@@ -122,7 +122,7 @@ class PathLogicTest {
     void aPeerWhosePlanIsAnotherIsReachedByWhatBothWant() {
         var former = other(1, "node0-" + keys(0) + "0123456789abcdef");
         for (var tunnel : List.of(former, part(1, connection(0)))) {
-            logic.step(plan, new Observed(List.of(tunnel), List.of(), none()), 0);
+            logic.step(plan, new ObservedPaths(List.of(tunnel), List.of(), none()), 0);
             assertThat(path(0))
                     .returns(Way.DIRECT, PeerPath::way)
                     .returns(State.UP, PeerPath::state);
@@ -132,11 +132,11 @@ class PathLogicTest {
     @Test
     void aDirectTunnelByAnotherPlanCarriesWhatBothWantOnceItAnswers() {
         var apart = List.of(part(2, connection(2)));
-        logic.step(plan, new Observed(List.of(), apart, none()), 0);
+        logic.step(plan, new ObservedPaths(List.of(), apart, none()), 0);
         assertThat(path(2).state()).isNotEqualTo(State.UP);
         probes.answered(PEER, 100);
         probes.answered(PEER, 300);
-        var steps = logic.step(plan, new Observed(List.of(), apart, none()), 300);
+        var steps = logic.step(plan, new ObservedPaths(List.of(), apart, none()), 300);
         assertThat(steps.routes().keySet())
                 .contains("path " + PEER + "/32 dev ipsec1 src " + Fabrics.fabricAddress(1))
                 .noneMatch(route -> route.startsWith("path 10."));
@@ -349,7 +349,7 @@ class PathLogicTest {
         assertThat(routes()).hasSizeGreaterThan(1);
         assertThat(toPeers(step(List.of(former(3)), first, 0))).containsOnlyKeys(first);
         assertThat(way()).as("the rest goes by relay").isEqualTo(Way.RELAY);
-        logic.step(plan, new Observed(List.of(), List.of(former(3)), first), 100);
+        logic.step(plan, new ObservedPaths(List.of(), List.of(former(3)), first), 100);
         assertThat(way()).as("there is no relay").isEqualTo(Way.DIRECT);
     }
 
@@ -394,18 +394,18 @@ class PathLogicTest {
         var both = List.of(late, up(2, connection(2)));
 
         assertThat(actions(relay, both, 0)).isEmpty();
-        assertEnds(actions(relay, both, FormerTunnels.AGREEMENT_MILLIS), 1);
+        assertEnds(actions(relay, both, OrphanSaCleaner.AGREEMENT_MILLIS), 1);
     }
 
     @Test
     void nobodyLeavesTheRelayWhileWhatWouldHideThePathStillConnects() {
         var like = former(1);
         var late =
-                new Association(
+                new IkeSa(
                         1,
                         like.connection(),
                         like.remoteId(),
-                        Association.State.CONNECTING,
+                        IkeSa.State.CONNECTING,
                         true,
                         like.localAddress(),
                         like.remoteAddress(),
@@ -416,14 +416,14 @@ class PathLogicTest {
         var probed = new IpResource.ProbeRoute(PEER, "ipsec1", Fabrics.fabricAddress(1)).key();
         assertThat(step(both, none(), 0).routes()).doesNotContainKey(probed);
         assertThat(step(both, routes(), 0).routes()).as("a path that carries").containsKey(probed);
-        assertEnds(actions(relay, both, FormerTunnels.AGREEMENT_MILLIS), 1);
+        assertEnds(actions(relay, both, OrphanSaCleaner.AGREEMENT_MILLIS), 1);
         assertThat(step(direct, none(), 3_100).routes()).containsKey(probed);
     }
 
-    private static Association with(Association tunnel, long child) {
+    private static IkeSa with(IkeSa tunnel, long child) {
         var of = tunnel.children().getFirst();
-        var other = new Association.Child(child + 100, of.local(), of.remote(), "c0", "c1", 90, 0);
-        return new Association(
+        var other = new IkeSa.Child(child + 100, of.local(), of.remote(), "c0", "c1", 90, 0);
+        return new IkeSa(
                 tunnel.id(),
                 tunnel.connection(),
                 tunnel.remoteId(),
@@ -449,7 +449,7 @@ class PathLogicTest {
                 List.of(
                         association(3, planned.name(), planned, like, 1),
                         association(4, other, planned, like, 0));
-        var seen = new Observed(List.of(), tunnels, none());
+        var seen = new ObservedPaths(List.of(), tunnels, none());
         var first = logic.step(peers, seen, 0);
         assertThat(ends(first)).isEmpty();
         assertThat(first.actions())
@@ -458,21 +458,21 @@ class PathLogicTest {
                         action -> action instanceof PathAction.Prefer keys && keys.child() == 103);
         assertThat(logic.step(peers, seen, 1_000).actions())
                 .noneMatch(PathAction.Prefer.class::isInstance);
-        assertEnds(ends(logic.step(peers, seen, FormerTunnels.AGREEMENT_MILLIS)), 4);
+        assertEnds(ends(logic.step(peers, seen, OrphanSaCleaner.AGREEMENT_MILLIS)), 4);
     }
 
     @Test
     void foldsDuplicatesThatStayAndAreHeardOf() {
         assertThat(actions(relay, twice(1), 0)).isEmpty();
-        assertThat(actions(relay, twice(0), TunnelKeeping.DUPLICATE_MILLIS)).isEmpty();
-        assertEnds(actions(relay, twice(1), TunnelKeeping.DUPLICATE_MILLIS), 2);
+        assertThat(actions(relay, twice(0), SaReconciler.DUPLICATE_MILLIS)).isEmpty();
+        assertEnds(actions(relay, twice(1), SaReconciler.DUPLICATE_MILLIS), 2);
     }
 
-    private List<Association> twice(long in) {
+    private List<IkeSa> twice(long in) {
         return List.of(up(2, connection(2), 90), up(5, connection(2), in));
     }
 
-    private static List<PathAction> ends(Steps steps) {
+    private static List<PathAction> ends(PathDecision steps) {
         return steps.actions().stream().filter(Terminate.class::isInstance).toList();
     }
 
@@ -484,16 +484,15 @@ class PathLogicTest {
                         end -> assertThat(end.association()).isEqualTo(association));
     }
 
-    private Steps step(List<Association> tunnels, SortedSet<String> routes, long now) {
-        return logic.step(plan, new Observed(relay, tunnels, routes), now);
+    private PathDecision step(List<IkeSa> tunnels, SortedSet<String> routes, long now) {
+        return logic.step(plan, new ObservedPaths(relay, tunnels, routes), now);
     }
 
-    private List<PathAction> actions(
-            List<Association> connectors, List<Association> peers, long now) {
-        return logic.step(plan, new Observed(connectors, peers, none()), now).actions();
+    private List<PathAction> actions(List<IkeSa> connectors, List<IkeSa> peers, long now) {
+        return logic.step(plan, new ObservedPaths(connectors, peers, none()), now).actions();
     }
 
-    private Steps relayAnswers(int times) {
+    private PathDecision relayAnswers(int times) {
         var steps = step(direct, routes(), 0);
         for (int i = 1; i <= times; i++) {
             probes.answered(RELAY, i * 200L);
@@ -504,7 +503,7 @@ class PathLogicTest {
     }
 
     /** Without the routes to the connector, which stand as long as its tunnel does. */
-    private SortedMap<String, Planned<IpResource>> toPeers(Steps steps) {
+    private SortedMap<String, Planned<IpResource>> toPeers(PathDecision steps) {
         var routes = new TreeMap<>(steps.routes());
         peer(0).routes().forEach(route -> routes.remove(route.key()));
         routes.keySet().removeIf(key -> key.startsWith("probed "));
@@ -533,16 +532,16 @@ class PathLogicTest {
         return Objects.requireNonNull(peer(node).connection());
     }
 
-    private static Association up(long id, Connection connection) {
+    private static IkeSa up(long id, Connection connection) {
         return up(id, connection, 1);
     }
 
-    private static Association up(long id, Connection connection, long in) {
+    private static IkeSa up(long id, Connection connection, long in) {
         return association(id, connection.name(), connection, connection.remoteSelectors(), in);
     }
 
     /** Its peer's plan is another: nothing but what is between the nodes themselves passes. */
-    private static Association part(long id, Connection connection) {
+    private static IkeSa part(long id, Connection connection) {
         var nodes = new TreeSet<Cidr>();
         connection.remoteSelectors().stream()
                 .filter(cidr -> cidr.contains(RELAY) || cidr.contains(PEER))
@@ -551,11 +550,11 @@ class PathLogicTest {
     }
 
     /** Of a connection with node 2 that was planned before. */
-    private Association former(long id) {
+    private IkeSa former(long id) {
         return other(id, "node2-" + keys(2) + "0123456789abcdef");
     }
 
-    private Association other(long id, String connection) {
+    private IkeSa other(long id, String connection) {
         var like = connection(2);
         return association(id, connection, like, like.remoteSelectors(), 90);
     }
@@ -566,15 +565,15 @@ class PathLogicTest {
         return name.substring("node0-".length(), "node0-".length() + 8);
     }
 
-    private static Association association(
+    private static IkeSa association(
             long id, String connection, Connection like, SortedSet<Cidr> remote, long in) {
         var local = like.localSelectors();
-        var child = new Association.Child(id + 100, local, remote, "c0", "c1", in, 0);
-        return new Association(
+        var child = new IkeSa.Child(id + 100, local, remote, "c0", "c1", in, 0);
+        return new IkeSa(
                 id,
                 connection,
                 "whoever",
-                Association.State.ESTABLISHED,
+                IkeSa.State.ESTABLISHED,
                 true,
                 IpAddress.parse("192.168.50.2"),
                 IpAddress.parse("10.99.2.2"),

@@ -31,10 +31,10 @@ final class PlayedEdge {
 
     private final PathLogic logic = new PathLogic(new ProbeLog());
     private final Plan plan;
-    private final Map<String, Association> standing = new TreeMap<>();
+    private final Map<String, IkeSa> standing = new TreeMap<>();
     private final List<PathAction> done = new ArrayList<>();
     private final Deque<Map.Entry<Long, IpAddress>> unanswered = new ArrayDeque<>();
-    private @Nullable Steps last;
+    private @Nullable PathDecision last;
     private long numbers;
 
     PlayedEdge(Plan plan) {
@@ -67,7 +67,10 @@ final class PlayedEdge {
             last =
                     logic.step(
                             plan,
-                            new Observed(List.copyOf(standing.values()), List.of(), new TreeSet<>())
+                            new ObservedPaths(
+                                            List.copyOf(standing.values()),
+                                            List.of(),
+                                            new TreeSet<>())
                                     .adoptedBy(plan),
                             now);
             last.actions().stream()
@@ -116,20 +119,20 @@ final class PlayedEdge {
         }
     }
 
-    private Association.Child child(SortedSet<Cidr> local, SortedSet<Cidr> remote) {
-        return new Association.Child(++numbers, local, remote, "", "", 0, 0);
+    private IkeSa.Child child(SortedSet<Cidr> local, SortedSet<Cidr> remote) {
+        return new IkeSa.Child(++numbers, local, remote, "", "", 0, 0);
     }
 
-    private void put(PeerPlan peer, long id, List<Association.Child> children) {
+    private void put(PeerPlan peer, long id, List<IkeSa.Child> children) {
         var connection = Objects.requireNonNull(peer.connection());
         var at = connection.remoteAddresses().getFirst();
         standing.put(
                 peer.name(),
-                new Association(
+                new IkeSa(
                         id,
                         connection.name(),
                         peer.name(),
-                        Association.State.ESTABLISHED,
+                        IkeSa.State.ESTABLISHED,
                         true,
                         at,
                         at,
@@ -142,8 +145,8 @@ final class PlayedEdge {
     String takes() {
         return standing.values().stream()
                 .filter(each -> each.children().size() == 2)
-                .max(Comparator.comparingLong(Association::newestChild))
-                .map(Association::remoteId)
+                .max(Comparator.comparingLong(IkeSa::newestChild))
+                .map(IkeSa::remoteId)
                 .orElse("none");
     }
 

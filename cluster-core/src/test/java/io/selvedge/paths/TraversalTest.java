@@ -6,7 +6,7 @@ import static io.selvedge.plan.Fabrics.subject;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Mapping;
+import io.selvedge.model.NatMapping;
 import io.selvedge.model.Payload;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
@@ -30,14 +30,15 @@ import org.junit.jupiter.api.Test;
 /** Two edges behind a NAT each, and what is between an edge and its connectors. */
 class TraversalTest {
     private static final IpAddress OUTSIDE = IpAddress.parse("198.51.100.7");
-    private static final Mapping KEPT = new Mapping(OUTSIDE, 4500, false);
-    private static final Mapping CHANGED =
-            new Mapping(IpAddress.parse("198.51.100.8"), 14_500, false);
-    private static final Mapping VARIES = new Mapping(IpAddress.parse("198.51.100.9"), 4500, true);
+    private static final NatMapping KEPT = new NatMapping(OUTSIDE, 4500, false);
+    private static final NatMapping CHANGED =
+            new NatMapping(IpAddress.parse("198.51.100.8"), 14_500, false);
+    private static final NatMapping VARIES =
+            new NatMapping(IpAddress.parse("198.51.100.9"), 4500, true);
 
     private final PathLogic logic = new PathLogic(new ProbeLog());
 
-    private static Plan plan(int node, Mapping... ofFirstAndSecond) {
+    private static Plan plan(int node, NatMapping... ofFirstAndSecond) {
         var shapes =
                 IntStream.of(1, 2, 3)
                         .mapToObj(number ->
@@ -56,10 +57,10 @@ class TraversalTest {
         return Objects.requireNonNull(plan.peers().get(subject(number)));
     }
 
-    private static Association association(Plan plan, int number, Association.State state) {
+    private static IkeSa association(Plan plan, int number, IkeSa.State state) {
         var connection = Objects.requireNonNull(peer(plan, number).connection());
         var child =
-                new Association.Child(
+                new IkeSa.Child(
                         number + 1,
                         connection.localSelectors(),
                         connection.remoteSelectors(),
@@ -67,7 +68,7 @@ class TraversalTest {
                         "",
                         0,
                         0);
-        return new Association(
+        return new IkeSa(
                 number + 1,
                 connection.name(),
                 connection.remoteId(),
@@ -77,15 +78,15 @@ class TraversalTest {
                 Fabrics.underlay(number),
                 4500,
                 Duration.ZERO,
-                state == Association.State.ESTABLISHED ? List.of(child) : List.of());
+                state == IkeSa.State.ESTABLISHED ? List.of(child) : List.of());
     }
 
     /** With tunnels to the connector and to the public edge. */
-    private static Observed seen(Plan plan, Association... more) {
-        return new Observed(
-                List.of(association(plan, 0, Association.State.ESTABLISHED)),
+    private static ObservedPaths seen(Plan plan, IkeSa... more) {
+        return new ObservedPaths(
+                List.of(association(plan, 0, IkeSa.State.ESTABLISHED)),
                 Stream.concat(
-                                Stream.of(association(plan, 3, Association.State.ESTABLISHED)),
+                                Stream.of(association(plan, 3, IkeSa.State.ESTABLISHED)),
                                 Stream.of(more))
                         .toList(),
                 new TreeSet<>());
@@ -107,7 +108,8 @@ class TraversalTest {
                         peer(
                                         plan(
                                                 2,
-                                                new Mapping(Fabrics.pods(3).gateway(), 4500, false),
+                                                new NatMapping(
+                                                        Fabrics.pods(3).gateway(), 4500, false),
                                                 CHANGED),
                                         1)
                                 .connection())
@@ -119,21 +121,21 @@ class TraversalTest {
     void n5_twoReflectorsTellWhetherThePortVariesAndAnotherSuchPortIsNoNews() {
         var plan = plan(1);
         assertThat(logic.step(plan, seen(plan), 0).errands().reflectors()).isEmpty();
-        long now = Mappings.NEEDED_MILLIS;
+        long now = NatDiscovery.NEEDED_MILLIS;
         assertThat(ask(plan, now, 4500, 4500)).containsExactly(KEPT);
-        assertThat(ask(plan, now + Mappings.AGAIN_MILLIS, 1_001, 1_002))
-                .containsExactly(new Mapping(OUTSIDE, 1_001, true));
-        assertThat(ask(plan, now + 2 * Mappings.AGAIN_MILLIS, 2_001, 2_002))
-                .containsExactly(new Mapping(OUTSIDE, 1_001, true));
+        assertThat(ask(plan, now + NatDiscovery.AGAIN_MILLIS, 1_001, 1_002))
+                .containsExactly(new NatMapping(OUTSIDE, 1_001, true));
+        assertThat(ask(plan, now + 2 * NatDiscovery.AGAIN_MILLIS, 2_001, 2_002))
+                .containsExactly(new NatMapping(OUTSIDE, 1_001, true));
     }
 
     private List<Payload> ask(Plan plan, long now, int byConnector, int byEdge) {
         assertThat(logic.step(plan, seen(plan), now).errands().reflectors())
                 .containsExactly(Fabrics.underlay(0), Fabrics.underlay(3));
-        assertThat(logic.reflected(new Reflection(Fabrics.underlay(9), OUTSIDE, 9))).isFalse();
-        assertThat(logic.reflected(new Reflection(Fabrics.underlay(0), OUTSIDE, byConnector)))
+        assertThat(logic.reflected(new StunResult(Fabrics.underlay(9), OUTSIDE, 9))).isFalse();
+        assertThat(logic.reflected(new StunResult(Fabrics.underlay(0), OUTSIDE, byConnector)))
                 .isFalse();
-        assertThat(logic.reflected(new Reflection(Fabrics.underlay(3), OUTSIDE, byEdge))).isTrue();
+        assertThat(logic.reflected(new StunResult(Fabrics.underlay(3), OUTSIDE, byEdge))).isTrue();
         return logic.step(plan, seen(plan), now).said();
     }
 
@@ -146,7 +148,7 @@ class TraversalTest {
                                 logic.step(plan, seen(plan), second * 1_000)
                                         .errands()
                                         .punches()
-                                        .contains(new Knock(CHANGED.address(), 14_500)));
+                                        .contains(new IkeProbe(CHANGED.address(), 14_500)));
         assertThat(sent)
                 .containsExactly(0L, 1L, 2L, 3L, 4L, 5L, 6L, 7L, 8L, 9L, 10L, 25L, 40L, 55L);
     }
@@ -154,15 +156,16 @@ class TraversalTest {
     @Test
     void n5_whereNoHoleComesAboutTheInitiatorRestsUntilAMappingChanges() {
         var plan = plan(1, CHANGED, KEPT);
-        var trying = seen(plan, association(plan, 2, Association.State.CONNECTING));
+        var trying = seen(plan, association(plan, 2, IkeSa.State.CONNECTING));
         assertThat(logic.step(plan, trying, 0).actions()).isEmpty();
-        assertThat(logic.step(plan, trying, Holes.TRY_MILLIS).actions())
+        assertThat(logic.step(plan, trying, HolePuncher.TRY_MILLIS).actions())
                 .singleElement()
                 .isInstanceOf(PathAction.Terminate.class);
-        assertThat(logic.step(plan, seen(plan), Holes.TRY_MILLIS + 5_000).actions()).isEmpty();
+        assertThat(logic.step(plan, seen(plan), HolePuncher.TRY_MILLIS + 5_000).actions())
+                .isEmpty();
 
-        var moved = plan(1, new Mapping(OUTSIDE, 15_500, false), KEPT);
-        assertThat(logic.step(moved, seen(moved), Holes.TRY_MILLIS + 6_000).actions())
+        var moved = plan(1, new NatMapping(OUTSIDE, 15_500, false), KEPT);
+        assertThat(logic.step(moved, seen(moved), HolePuncher.TRY_MILLIS + 6_000).actions())
                 .singleElement()
                 .isInstanceOf(PathAction.Initiate.class);
     }
@@ -177,14 +180,14 @@ class TraversalTest {
         var plan =
                 Fabrics.plan(
                         1, Fabrics.view(Fabrics.withConnector(2, Fabrics.of(shapes, Map.of()))));
-        var door = new Knock(OverTcp.door(peer(plan, 0)), OverTcp.PORT);
+        var door = new IkeProbe(OverTcp.door(peer(plan, 0)), OverTcp.PORT);
 
         assertThat(knocked(plan, 0, _ -> false).blocked()).as("nothing answers").isEmpty();
         assertThat(knocked(plan, 10_000, _ -> true).blocked()).as("both answer").isEmpty();
         var steps = knocked(plan, 20_000, knock -> knock.equals(door) || knock.port() == 500);
         assertThat(steps.blocked()).containsExactly(subject(0));
         assertThat(steps.errands().doors())
-                .containsEntry(door, new Knock(Fabrics.underlay(0), 443));
+                .containsEntry(door, new IkeProbe(Fabrics.underlay(0), 443));
 
         var byTcp = OverTcp.of(plan, steps.blocked());
         assertThat(peer(byTcp, 0).connection())
@@ -203,18 +206,18 @@ class TraversalTest {
         var plan =
                 Fabrics.plan(
                         1, Fabrics.view(Fabrics.withConnector(2, Fabrics.of(shapes, Map.of()))));
-        var door = new Knock(OverTcp.door(peer(plan, 0)), OverTcp.PORT);
+        var door = new IkeProbe(OverTcp.door(peer(plan, 0)), OverTcp.PORT);
         var _ = knocked(plan, 0, _ -> false);
 
-        IntStream.range(0, 2 * KnockLog.ANSWERS).forEach(_ -> logic.answered(door, 9_500));
+        IntStream.range(0, 2 * IkeProbeLog.ANSWERS).forEach(_ -> logic.answered(door, 9_500));
 
-        var nothing = new Observed(List.of(), List.of(), new TreeSet<>());
+        var nothing = new ObservedPaths(List.of(), List.of(), new TreeSet<>());
         assertThat(logic.step(plan, nothing, 9_600).blocked()).isEmpty();
     }
 
     /** The last step of ten seconds without any tunnel. */
-    private Steps knocked(Plan plan, long from, Predicate<Knock> answers) {
-        var nothing = new Observed(List.of(), List.of(), new TreeSet<>());
+    private PathDecision knocked(Plan plan, long from, Predicate<IkeProbe> answers) {
+        var nothing = new ObservedPaths(List.of(), List.of(), new TreeSet<>());
         for (long now = from; now < from + 9_000; now += 1_000) {
             for (var knock : logic.step(plan, nothing, now).knocks()) {
                 if (answers.test(knock)) {

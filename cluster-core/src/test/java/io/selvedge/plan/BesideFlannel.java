@@ -2,8 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import io.selvedge.fabric.record.Statement;
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudAccess;
@@ -14,6 +12,8 @@ import io.selvedge.model.Payload;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -28,8 +28,8 @@ import java.util.stream.IntStream;
  */
 public final class BesideFlannel {
 
-    public static final NodeDefaults DEFAULTS =
-            new NodeDefaults(
+    public static final HostConfig DEFAULTS =
+            new HostConfig(
                     "ipsec0",
                     "ipsec1",
                     "selvedge0",
@@ -85,12 +85,12 @@ public final class BesideFlannel {
     }
 
     /** What {@link View#update} takes after an edge was granted anew. */
-    public static Map<Scope, List<Statement>> regranted(int number, Cidr pods, boolean denied) {
+    public static Map<Scope, List<DecodedRecord>> regranted(int number, Cidr pods, boolean denied) {
         return Map.of(
                 new Scope.OfNode(Fabrics.subject(number)), List.of(grant(number, pods, denied, 2)));
     }
 
-    private static Statement grant(int number, Cidr pods, boolean denied, int version) {
+    private static DecodedRecord grant(int number, Cidr pods, boolean denied, int version) {
         var roles =
                 number == 0
                         ? Set.of(Role.CLOUD, Role.CONNECTOR)

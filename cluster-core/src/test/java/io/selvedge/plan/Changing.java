@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import io.selvedge.fabric.record.Statement;
 import io.selvedge.model.Header;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Community;
@@ -13,6 +12,7 @@ import io.selvedge.model.Payload.Observation;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Version;
+import io.selvedge.replication.record.DecodedRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -25,22 +25,22 @@ import java.util.TreeSet;
 final class Changing {
     private final Random random;
     private final int nodes;
-    private final List<Statement> gone = new ArrayList<>();
-    private List<Statement> statements;
+    private final List<DecodedRecord> gone = new ArrayList<>();
+    private List<DecodedRecord> statements;
     private long sequence = 1_000;
 
-    Changing(List<Statement> statements, int nodes, long seed) {
+    Changing(List<DecodedRecord> statements, int nodes, long seed) {
         this.statements = new ArrayList<>(statements);
         this.nodes = nodes;
         this.random = new Random(seed);
     }
 
-    List<Statement> statements() {
+    List<DecodedRecord> statements() {
         return statements;
     }
 
     /** Changes something; returns all statements of the scopes that changed. */
-    Map<Scope, List<Statement>> change() {
+    Map<Scope, List<DecodedRecord>> change() {
         int index = random.nextInt(statements.size());
         var touched = statements.get(index);
         switch (random.nextInt(8)) {
@@ -62,16 +62,16 @@ final class Changing {
         return Map.of(scope, byScope().getOrDefault(scope, List.of()));
     }
 
-    private Map<Scope, List<Statement>> byScope() {
-        var scopes = new TreeMap<Scope, List<Statement>>();
+    private Map<Scope, List<DecodedRecord>> byScope() {
+        var scopes = new TreeMap<Scope, List<DecodedRecord>>();
         statements.forEach(each ->
                 scopes.computeIfAbsent(each.header().scope(), _ -> new ArrayList<>()).add(each));
         return scopes;
     }
 
-    private Statement newer(Statement old) {
+    private DecodedRecord newer(DecodedRecord old) {
         var header = old.header();
-        return new Statement(
+        return new DecodedRecord(
                 new Header(
                         header.type(),
                         header.subject(),

@@ -4,11 +4,11 @@ package io.selvedge.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.fabric.record.Statement;
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Scope;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.trust.View;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -81,13 +81,13 @@ class CloudPlannerTest {
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 3})
     void aStandingPlanFollows(int node) {
-        var standing = new StandingPlan(Fabrics.subject(node), BesideFlannel.DEFAULTS);
+        var standing = new IncrementalPlanner(Fabrics.subject(node), BesideFlannel.DEFAULTS);
         var now = view;
         for (var change :
                 List.of(
                         BesideFlannel.regranted(2, BesideFlannel.pods(7), false),
                         BesideFlannel.regranted(3, BesideFlannel.pods(2), true),
-                        Map.<Scope, List<Statement>>of(
+                        Map.<Scope, List<DecodedRecord>>of(
                                 new Scope.OfNode(Fabrics.subject(0)), List.of()))) {
             assertThat(standing.next(now)).isSameAs(standing.next(now));
             now = now.update(change);

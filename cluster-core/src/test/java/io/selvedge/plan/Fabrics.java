@@ -2,8 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import io.selvedge.fabric.record.Statement;
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ConnectorPorts;
@@ -16,6 +14,8 @@ import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -30,8 +30,8 @@ import java.util.TreeSet;
  */
 public final class Fabrics {
     public static final RecordKey AUTHORITY = key(255);
-    public static final NodeDefaults DEFAULTS =
-            new NodeDefaults(
+    public static final HostConfig DEFAULTS =
+            new HostConfig(
                     "ipsec0",
                     "ipsec1",
                     "selvedge0",
@@ -44,7 +44,7 @@ public final class Fabrics {
                     false,
                     List.of());
 
-    private final List<Statement> statements = new ArrayList<>();
+    private final List<DecodedRecord> statements = new ArrayList<>();
     private final Map<String, SortedSet<Integer>> communities = new TreeMap<>();
     private final Map<Integer, SortedSet<Integer>> backbone = new TreeMap<>();
     private long sequence;
@@ -95,13 +95,13 @@ public final class Fabrics {
     }
 
     /** The records of a fabric with these edges and Communities (of node numbers). */
-    public static List<Statement> of(
+    public static List<DecodedRecord> of(
             Collection<NodeShape> edges, Map<String, ? extends Collection<Integer>> communities) {
         return of(edges, communities, Map.of());
     }
 
     /** The same with a backbone: whom each node's grant names, by numbers. */
-    public static List<Statement> of(
+    public static List<DecodedRecord> of(
             Collection<NodeShape> edges,
             Map<String, ? extends Collection<Integer>> communities,
             Map<Integer, ? extends Collection<Integer>> backbone) {
@@ -116,11 +116,11 @@ public final class Fabrics {
     }
 
     /** The same fabric, whose connectors run workers. */
-    public static List<Statement> withWorkers(List<Statement> statements) {
+    public static List<DecodedRecord> withWorkers(List<DecodedRecord> statements) {
         return statements.stream()
                 .map(said ->
                         said.payload() instanceof Payload.FabricSettings was
-                                ? new Statement(said.header(), withWorkers(was))
+                                ? new DecodedRecord(said.header(), withWorkers(was))
                                 : said)
                 .toList();
     }
@@ -139,10 +139,10 @@ public final class Fabrics {
     }
 
     /** The same fabric, where an edge is a second connector, and all take TCP at 443. */
-    public static List<Statement> withConnector(int number, List<Statement> statements) {
+    public static List<DecodedRecord> withConnector(int number, List<DecodedRecord> statements) {
         return withRoles(number, List.of(Role.AGENT, Role.CONNECTOR), statements).stream()
                 .map(said ->
-                        new Statement(
+                        new DecodedRecord(
                                 said.header(),
                                 switch (said.payload()) {
                                     case Payload.FabricSettings was -> {
@@ -165,13 +165,13 @@ public final class Fabrics {
     }
 
     /** The same fabric, in which a node has other roles. */
-    public static List<Statement> withRoles(
-            int number, List<Role> roles, List<Statement> statements) {
+    public static List<DecodedRecord> withRoles(
+            int number, List<Role> roles, List<DecodedRecord> statements) {
         return statements.stream()
                 .map(said ->
                         said.payload() instanceof Payload.NodeGrant was
                                         && said.header().subject().equals(subject(number))
-                                ? new Statement(
+                                ? new DecodedRecord(
                                         said.header(),
                                         new Payload.NodeGrant(
                                                 was.name(),
@@ -191,12 +191,12 @@ public final class Fabrics {
     }
 
     /** What a node says of itself. */
-    public static Statement word(int number, Payload payload) {
+    public static DecodedRecord word(int number, Payload payload) {
         return statement(
                 subject(number), key(number), new Scope.OfNode(subject(number)), payload, 9_998);
     }
 
-    public static View view(Collection<Statement> statements) {
+    public static View view(Collection<DecodedRecord> statements) {
         return View.of(statements, AUTHORITY);
     }
 
@@ -274,7 +274,7 @@ public final class Fabrics {
                 new Payload.Community(name, subjects));
     }
 
-    public static Statement revocation(int number) {
+    public static DecodedRecord revocation(int number) {
         return statement(
                 subject(number),
                 AUTHORITY,
@@ -287,9 +287,9 @@ public final class Fabrics {
         statements.add(statement(subject, writer, scope, payload, ++sequence));
     }
 
-    static Statement statement(
+    static DecodedRecord statement(
             Subject subject, RecordKey writer, Scope scope, Payload payload, long sequence) {
-        return new Statement(
+        return new DecodedRecord(
                 new Header(payload.type(), subject, writer, scope, new Version(1, sequence)),
                 payload);
     }

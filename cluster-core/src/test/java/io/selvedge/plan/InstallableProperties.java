@@ -4,13 +4,13 @@ package io.selvedge.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.fabric.record.Statement;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
 import io.selvedge.plan.IpsecResource.Connection;
+import io.selvedge.replication.record.DecodedRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -39,8 +39,8 @@ class InstallableProperties {
     private static final List<Cidr> FABRICS =
             List.of(Cidr.parse("100.71.0.0/16"), Cidr.parse("fd71::/64"));
 
-    private static final NodeDefaults WITHOUT_IPV6 =
-            new NodeDefaults(
+    private static final HostConfig WITHOUT_IPV6 =
+            new HostConfig(
                     "ipsec0",
                     "ipsec1",
                     "selvedge0",
@@ -139,7 +139,7 @@ class InstallableProperties {
 
     /** Without this rule, nothing looks at the paths of a family. */
     private static String byPath(boolean v6) {
-        return new IpResource.RuleToTable(v6, NodeDefaults.PATH_TABLE, NodeDefaults.PATH_PRIORITY)
+        return new IpResource.RuleToTable(v6, HostConfig.PATH_TABLE, HostConfig.PATH_PRIORITY)
                 .key();
     }
 
@@ -153,16 +153,16 @@ class InstallableProperties {
         return addresses;
     }
 
-    private static List<Statement> fabric(List<Set<Integer>> pods, Cidr addresses) {
+    private static List<DecodedRecord> fabric(List<Set<Integer>> pods, Cidr addresses) {
         var edges =
                 List.of(
                         new NodeShape(1, "plant-a", Attachment.NATED),
                         new NodeShape(2, "plant-a", Attachment.NATED),
                         new NodeShape(3, "plant-b", Attachment.PUBLIC));
-        var statements = new ArrayList<Statement>();
+        var statements = new ArrayList<DecodedRecord>();
         for (var statement : Fabrics.of(edges, Map.of("line", Set.of(1, 2, 3)))) {
             statements.add(
-                    new Statement(
+                    new DecodedRecord(
                             statement.header(),
                             switch (statement.payload()) {
                                 case Payload.FabricSettings settings ->

@@ -4,14 +4,14 @@ package io.selvedge.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.fabric.record.Statement;
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
 import io.selvedge.plan.FilterResource.Pair;
 import io.selvedge.plan.PeerPlan.Kind;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -35,7 +35,7 @@ class PlanProperties {
     private static final int TRIES = 150;
 
     /** A fabric: what its records say, and how many nodes it has. */
-    record World(List<Statement> statements, int nodes) {
+    record World(List<DecodedRecord> statements, int nodes) {
         @Override
         public String toString() {
             return nodes + " nodes: " + statements;
@@ -218,7 +218,7 @@ class PlanProperties {
     private static boolean names(World world, int from, int to) {
         return world.statements().stream()
                 .filter(each -> each.header().subject().equals(Fabrics.subject(from)))
-                .map(Statement::payload)
+                .map(DecodedRecord::payload)
                 .filter(Payload.NodeGrant.class::isInstance)
                 .anyMatch(grant ->
                         ((Payload.NodeGrant) grant).backbone().contains(Fabrics.subject(to)));
@@ -226,7 +226,7 @@ class PlanProperties {
 
     private static boolean together(World world, int a, int b) {
         return world.statements().stream()
-                .map(Statement::payload)
+                .map(DecodedRecord::payload)
                 .filter(Payload.Community.class::isInstance)
                 .map(payload -> ((Payload.Community) payload).members())
                 .anyMatch(who ->

@@ -8,7 +8,7 @@ import io.selvedge.model.Cause;
 import io.selvedge.model.Hlc;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Gap;
-import io.selvedge.model.Reported;
+import io.selvedge.model.TimestampedReport;
 import io.selvedge.report.Inbox.Missing;
 import io.selvedge.report.Inbox.Numbered;
 import io.selvedge.wire.ReportMessage.Batch;
@@ -113,14 +113,14 @@ class InboxTest {
     }
 
     private static Batch batch(long epoch, long base, long first, long last) {
-        var reports = new ArrayList<Reported>();
+        var reports = new ArrayList<TimestampedReport>();
         for (long number = first; number <= last; number++) {
             reports.add(reported(new Report.Started(Cause.of("number " + number))));
         }
         return new Batch(epoch, base, first, reports);
     }
 
-    private static Reported reported(Report report) {
-        return new Reported(Instant.EPOCH, Hlc.ZERO, report);
+    private static TimestampedReport reported(Report report) {
+        return new TimestampedReport(Instant.EPOCH, Hlc.ZERO, report);
     }
 }

@@ -2,20 +2,20 @@
 // Copyright the Selvedge authors
 package io.selvedge.report;
 
-import static io.selvedge.fabric.gossip.GossipSettings.TO_HUB_AT_ONCE;
-import static io.selvedge.fabric.gossip.GossipSettings.TO_HUB_BURST;
+import static io.selvedge.replication.gossip.GossipSettings.TO_HUB_AT_ONCE;
+import static io.selvedge.replication.gossip.GossipSettings.TO_HUB_BURST;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.fabric.gossip.GossipSettings;
-import io.selvedge.fabric.gossip.Tier;
 import io.selvedge.model.Cause;
 import io.selvedge.model.Hlc;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Gap;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Report.Way;
-import io.selvedge.model.Reported;
 import io.selvedge.model.Subject;
+import io.selvedge.model.TimestampedReport;
+import io.selvedge.replication.gossip.GossipSettings;
+import io.selvedge.replication.gossip.RateClass;
 import io.selvedge.testing.TestKeys;
 import io.selvedge.wire.ReportMessage;
 import io.selvedge.wire.ReportMessage.Ack;
@@ -37,7 +37,12 @@ class OutboxTest {
     private static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
     private static final OutboxSettings SMALL =
             new OutboxSettings(
-                    12_000, 400, 3, Duration.ofMillis(500), Duration.ofSeconds(4), Tier.AUTHORITY);
+                    12_000,
+                    400,
+                    3,
+                    Duration.ofMillis(500),
+                    Duration.ofSeconds(4),
+                    RateClass.AUTHORITY);
 
     private final List<OutboxLine> file = new ArrayList<>();
     private Outbox outbox = open(false, 1);
@@ -116,7 +121,7 @@ class OutboxTest {
             }
             assertThat(sent)
                     .isLessThanOrEqualTo(
-                            TO_HUB_BURST + 1 + (int) millis * Delivery.HUBS_PEAK / 1_000);
+                            TO_HUB_BURST + 1 + (int) millis * SendWindow.HUBS_PEAK / 1_000);
         }
 
         int allowed = TO_HUB_AT_ONCE + 60 * OutboxSettings.BATCHES_PER_SECOND;
@@ -128,7 +133,11 @@ class OutboxTest {
     void aConnectorWithoutTheAuthorityKeepsAnEdgesPeak() {
         outbox =
                 Outbox.of(
-                        file, false, NOW, 1, OutboxSettings.DEFAULT.with(1 << 20, Tier.CONNECTOR));
+                        file,
+                        false,
+                        NOW,
+                        1,
+                        OutboxSettings.DEFAULT.with(1 << 20, RateClass.CONNECTOR));
         joined();
         int sent = 0;
         for (int millis = 1; millis <= 2_001; millis += 4) {
@@ -145,11 +154,13 @@ class OutboxTest {
 
     @Test
     void anEdgeSendsNothingThatAGatewayWouldNotJournal() {
-        outbox = Outbox.of(file, false, NOW, 1, OutboxSettings.DEFAULT.with(1 << 20, Tier.EDGE));
+        outbox =
+                Outbox.of(
+                        file, false, NOW, 1, OutboxSettings.DEFAULT.with(1 << 20, RateClass.EDGE));
         joined();
         IntStream.range(0, 1_000).forEach(number -> outbox.add(decision(number), NOW));
         write();
-        var granted = JournalShare.granted(_ -> {});
+        var granted = JournalQuota.granted(_ -> {});
 
         for (long millis = 1; millis <= 120_000; millis += 100) {
             for (var batch : batches(outbox.due(millis))) {
@@ -172,7 +183,7 @@ class OutboxTest {
         joined();
         IntStream.range(0, 1_000).forEach(number -> outbox.add(decision(number), NOW));
         write();
-        var share = new JournalShares().ofHub(new Subject("beijing", "hub"), nodes);
+        var share = new JournalQuotas().ofHub(new Subject("beijing", "hub"), nodes);
 
         long millis = 1;
         for (; outbox.status().depth() > 0 && millis < 600_000; millis += 100) {
@@ -256,7 +267,7 @@ class OutboxTest {
                 .singleElement()
                 .satisfies(batch -> {
                     assertThat(batch.first()).isEqualTo(2);
-                    assertThat(batch.reports().stream().map(Reported::report))
+                    assertThat(batch.reports().stream().map(TimestampedReport::report))
                             .containsExactly(decision(2), decision(3));
                 });
     }
@@ -316,7 +327,9 @@ class OutboxTest {
         assertThat(reports(List.of(batch)))
                 .startsWith(decision(1), new Gap(Gap.Why.DISK, 1, new Hlc(NOW.toEpochMilli(), 2)))
                 .contains(decision(3));
-        assertThat(batch.reports().stream().map(Reported::hlc)).isSorted().doesNotHaveDuplicates();
+        assertThat(batch.reports().stream().map(TimestampedReport::hlc))
+                .isSorted()
+                .doesNotHaveDuplicates();
     }
 
     @Test
@@ -387,7 +400,7 @@ class OutboxTest {
     private static List<Report> reports(List<? extends ReportMessage> messages) {
         return messages.stream()
                 .flatMap(message -> ((Batch) message).reports().stream())
-                .map(Reported::report)
+                .map(TimestampedReport::report)
                 .toList();
     }
 

@@ -9,16 +9,16 @@ import static net.jqwik.api.Arbitraries.maps;
 import static net.jqwik.api.Arbitraries.oneOf;
 import static net.jqwik.api.Arbitraries.strings;
 
+import io.selvedge.model.ActiveConnectors;
+import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.HeldConnectors;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Limits;
-import io.selvedge.model.Links;
 import io.selvedge.model.LocalPods;
-import io.selvedge.model.Mapping;
+import io.selvedge.model.NatMapping;
 import io.selvedge.model.Payload;
+import io.selvedge.model.PeerLatencies;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
@@ -48,20 +48,20 @@ public final class Arbitraries {
                     Map.entry(Payload.Roster.class, any(rosters())),
                     Map.entry(ServiceSpec.class, any(services())),
                     Map.entry(LocalPods.class, any(localPods())),
-                    Map.entry(Links.class, any(links())),
+                    Map.entry(PeerLatencies.class, any(links())),
                     Map.entry(
-                            HeldConnectors.class,
+                            ActiveConnectors.class,
                             any(
                                     subjects()
                                             .list()
-                                            .ofMaxSize(HeldConnectors.MAX)
-                                            .map(HeldConnectors::new))),
+                                            .ofMaxSize(ActiveConnectors.MAX)
+                                            .map(ActiveConnectors::new))),
                     Map.entry(
-                            Mapping.class,
+                            NatMapping.class,
                             any(
                                     observations()
                                             .map(seen ->
-                                                    new Mapping(
+                                                    new NatMapping(
                                                             seen.address(),
                                                             seen.port(),
                                                             seen.behindNat())))));
@@ -205,10 +205,11 @@ public final class Arbitraries {
                                         .toList()));
     }
 
-    private static Arbitrary<Limits> limits() {
-        Arbitrary<Limits> ofSites =
-                Combinators.combine(sets(names()), sets(cidrs()), cidrs()).as(Limits.OfSites::new);
-        return oneOf(net.jqwik.api.Arbitraries.of(new Limits.Everything()), ofSites);
+    private static Arbitrary<AuthorityConstraints> limits() {
+        Arbitrary<AuthorityConstraints> ofSites =
+                Combinators.combine(sets(names()), sets(cidrs()), cidrs())
+                        .as(AuthorityConstraints.OfSites::new);
+        return oneOf(net.jqwik.api.Arbitraries.of(new AuthorityConstraints.Everything()), ofSites);
     }
 
     public static Arbitrary<Payload.Roster> rosters() {
@@ -282,10 +283,11 @@ public final class Arbitraries {
                 .as(LocalPods::new);
     }
 
-    private static Arbitrary<Links> links() {
-        return net.jqwik.api.Arbitraries.maps(subjects(), integers().between(1, Links.DISTANCE_MAX))
+    private static Arbitrary<PeerLatencies> links() {
+        return net.jqwik.api.Arbitraries.maps(
+                        subjects(), integers().between(1, PeerLatencies.DISTANCE_MAX))
                 .ofMaxSize(4)
-                .map(distances -> new Links(new TreeMap<>(distances)));
+                .map(distances -> new PeerLatencies(new TreeMap<>(distances)));
     }
 
     private static Arbitrary<Payload> any(Arbitrary<? extends Payload> payloads) {

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.testing;
 
-import io.selvedge.fabric.record.RecordSigner;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordKey;
+import io.selvedge.replication.record.RecordSigner;
 import java.security.GeneralSecurityException;
 import java.security.KeyPairGenerator;
 import java.security.SecureRandom;

@@ -5,10 +5,6 @@ package io.selvedge.wire;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.fabric.record.RecordSigner;
-import io.selvedge.fabric.record.RecordVerifier;
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.record.Statement;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Header;
 import io.selvedge.model.Payload;
@@ -16,6 +12,10 @@ import io.selvedge.model.Report;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.record.RecordSigner;
+import io.selvedge.replication.record.RecordVerifier;
+import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.testing.TestKeys;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -61,7 +61,7 @@ class GoldenBytesTest {
         assertThat(record.bytes()).isEqualTo(golden);
         var read = SignedRecord.parse(golden);
         assertThat(new RecordVerifier().test(read)).isTrue();
-        assertThat(read.statement()).contains(new Statement(record.header(), payload));
+        assertThat(read.statement()).contains(new DecodedRecord(record.header(), payload));
     }
 
     @Test
@@ -81,7 +81,8 @@ class GoldenBytesTest {
 
         var golden = golden("NodeGrantOfBackbone", record.bytes());
         assertThat(record.bytes()).isEqualTo(golden);
-        assertThat(SignedRecord.parse(golden).statement()).contains(new Statement(header, payload));
+        assertThat(SignedRecord.parse(golden).statement())
+                .contains(new DecodedRecord(header, payload));
     }
 
     @Test
@@ -97,7 +98,7 @@ class GoldenBytesTest {
         var golden = golden("NodeGrantOfPossession", record.bytes());
         assertThat(record.bytes()).isEqualTo(golden);
         assertThat(SignedRecord.parse(golden).statement())
-                .contains(new Statement(record.header(), payload));
+                .contains(new DecodedRecord(record.header(), payload));
     }
 
     @ParameterizedTest

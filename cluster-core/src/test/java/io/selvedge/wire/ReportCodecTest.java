@@ -9,7 +9,7 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.Cause;
 import io.selvedge.model.Hlc;
 import io.selvedge.model.Report;
-import io.selvedge.model.Reported;
+import io.selvedge.model.TimestampedReport;
 import io.selvedge.wire.proto.HlcProto;
 import io.selvedge.wire.proto.ReportedProto;
 import io.selvedge.wire.proto.TunnelProto;
@@ -67,7 +67,7 @@ class ReportCodecTest {
         var cause = Cause.of("x".repeat(2_000), List.of("a", "b", "c", "d", "e"));
         assertThat(cause.rule()).hasSize(Cause.TEXT_MAX).endsWith("…");
         assertThat(cause.records()).containsExactly("a", "b", "c", "d");
-        var reported = new Reported(Instant.EPOCH, Hlc.ZERO, new Report.Started(cause));
+        var reported = new TimestampedReport(Instant.EPOCH, Hlc.ZERO, new Report.Started(cause));
         assertThat(ReportCodec.encode(reported).size()).isLessThan(400);
     }
 }

@@ -2,27 +2,27 @@
 // Copyright the Selvedge authors
 package io.selvedge.wire;
 
+import io.selvedge.model.ActiveConnectors;
+import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cause;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudAccess;
-import io.selvedge.model.HeldConnectors;
 import io.selvedge.model.Hlc;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Limits;
-import io.selvedge.model.Links;
 import io.selvedge.model.LocalPods;
-import io.selvedge.model.Mapping;
+import io.selvedge.model.NatMapping;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.TrustBundle.Authority;
+import io.selvedge.model.PeerLatencies;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.Report;
-import io.selvedge.model.Reported;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
+import io.selvedge.model.TimestampedReport;
 import io.selvedge.model.Version;
 import java.time.Instant;
 import java.util.Collection;
@@ -62,18 +62,20 @@ final class WireExamples {
                                                 new Version(1, 3),
                                                 1_798_000_000))),
                         true),
-                new Links(new TreeMap<>(Map.of(EDGE1, 3))),
-                new HeldConnectors(List.of(EDGE1)),
-                new Mapping(address("203.0.113.7"), 14500, true));
+                new PeerLatencies(new TreeMap<>(Map.of(EDGE1, 3))),
+                new ActiveConnectors(List.of(EDGE1)),
+                new NatMapping(address("203.0.113.7"), 14500, true));
     }
 
     private static Payload trustBundle() {
         return new Payload.TrustBundle(
                 List.of(
-                        new Authority(RecordKey.ofHex("33".repeat(32)), new Limits.Everything()),
+                        new Authority(
+                                RecordKey.ofHex("33".repeat(32)),
+                                new AuthorityConstraints.Everything()),
                         new Authority(
                                 RecordKey.ofHex("44".repeat(32)),
-                                new Limits.OfSites(
+                                new AuthorityConstraints.OfSites(
                                         new TreeSet<>(List.of("plant-a")),
                                         cidrs("10.244.16.0/20"),
                                         Cidr.parse("100.71.16.0/20")))));
@@ -142,8 +144,8 @@ final class WireExamples {
                 new ReportMessage.Ack(key, 5, 12, now));
     }
 
-    static Reported reported(Report report) {
-        return new Reported(
+    static TimestampedReport reported(Report report) {
+        return new TimestampedReport(
                 Instant.ofEpochMilli(1_772_366_400_001L), new Hlc(1_772_366_400_002L, 3), report);
     }
 

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.allocation;
 
-import io.selvedge.actors.entity.Mandate;
+import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
@@ -35,7 +35,7 @@ public record Allocations(
         PSortedMap<IpAddress, String> given,
         PSortedMap<Cidr, Pods> pods,
         PSortedMap<String, SortedSet<Cidr>> podsByUid,
-        PSortedMap<String, Mandate> claims,
+        PSortedMap<String, IntentVersion> claims,
         PSortedMap<RecordKey, String> recordKeys,
         PSortedMap<IkeKey, String> ikeKeys) {
     /** No node has this uid. */
@@ -105,7 +105,7 @@ public record Allocations(
     }
 
     /** Has a node have these by its manifest, and no others. */
-    public Allocations claimed(String uid, Mandate mandate, Collection<Cidr> cidrs) {
+    public Allocations claimed(String uid, IntentVersion mandate, Collection<Cidr> cidrs) {
         var next = withoutClaims(uid).withPods(uid, cidrs, false);
         return new Allocations(
                 fabricCidr,

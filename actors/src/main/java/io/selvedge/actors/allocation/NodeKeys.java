@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The public keys that a node is registered with.
  *
- * @param possession what the node's {@link io.selvedge.fabric.record.Possession} says to the
- *     authority; empty without one
+ * @param possession what the node's {@link io.selvedge.replication.record.ProofOfPossession} says
+ *     to the authority; empty without one
  */
 public record NodeKeys(
         RecordKey recordKey,

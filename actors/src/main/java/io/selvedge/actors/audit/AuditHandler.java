@@ -45,7 +45,7 @@ final class AuditHandler extends JdbcHandler<List<EventEnvelope<Object>>, Journa
         session.withConnection(connection -> {
             var recorder = new JdbcRecorder(connection);
             var last = new HashMap<EntityId, JdbcRecorder.Last>();
-            var happenings = new ArrayList<Happening>();
+            var happenings = new ArrayList<AuditEvent>();
             for (var event : events) {
                 var entity = EntityNames.of(event.persistenceId());
                 var known = last.containsKey(entity) ? last.get(entity) : recorder.last(entity);
@@ -62,10 +62,10 @@ final class AuditHandler extends JdbcHandler<List<EventEnvelope<Object>>, Journa
     }
 
     /** An event and those before it that are not known yet. */
-    private List<Happening> since(long known, EntityId entity, EventEnvelope<Object> event)
+    private List<AuditEvent> since(long known, EntityId entity, EventEnvelope<Object> event)
             throws JsonProcessingException {
         long sequence = event.sequenceNr();
-        var fresh = new ArrayList<Happening>();
+        var fresh = new ArrayList<AuditEvent>();
         if (sequence > known + 1) {
             fresh.addAll(lacking(entity, known + 1, sequence - 1));
         }
@@ -75,7 +75,7 @@ final class AuditHandler extends JdbcHandler<List<EventEnvelope<Object>>, Journa
         return fresh;
     }
 
-    private List<Happening> lacking(EntityId entity, long from, long to)
+    private List<AuditEvent> lacking(EntityId entity, long from, long to)
             throws JsonProcessingException {
         system.log().warn("{} lacks events {} to {}: read one by one", entity, from, to);
         var journal =
@@ -86,16 +86,16 @@ final class AuditHandler extends JdbcHandler<List<EventEnvelope<Object>>, Journa
                         .runWith(Sink.seq(), system)
                         .toCompletableFuture()
                         .join();
-        var happenings = new ArrayList<Happening>();
+        var happenings = new ArrayList<AuditEvent>();
         for (var event : found) {
             happenings.add(read(entity, event.sequenceNr(), event.event(), event.timestamp()));
         }
         return happenings;
     }
 
-    private Happening read(EntityId entity, long sequence, Object event, long timestamp)
+    private AuditEvent read(EntityId entity, long sequence, Object event, long timestamp)
             throws JsonProcessingException {
-        return EventReading.read(
+        return EventMapper.read(
                 entity,
                 sequence,
                 event,

@@ -24,7 +24,7 @@ public interface AuditTrail {
 
     /** As it stands, also by what a clock that was ahead has dated. */
     default FabricStatus status(Instant now) {
-        return statusAt(Instant.ofEpochMilli(Fork.LATEST)).at(now);
+        return statusAt(Instant.ofEpochMilli(IntervalTreeNode.LATEST)).at(now);
     }
 
     /** When the first event happened; null when there is none. Reads the whole past for it. */

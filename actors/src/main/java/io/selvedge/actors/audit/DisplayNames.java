@@ -6,7 +6,7 @@ import io.selvedge.actors.audit.AuditTrail.Found;
 import io.selvedge.actors.command.TunnelId;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.model.Misspelled;
+import io.selvedge.model.DidYouMean;
 import io.selvedge.model.Subject;
 import java.util.Collection;
 import java.util.List;
@@ -69,7 +69,7 @@ interface DisplayNames {
     }
 
     private Found unknown(String name) {
-        return new Found.Unknown(name, Misspelled.near(name, all()));
+        return new Found.Unknown(name, DidYouMean.near(name, all()));
     }
 
     private static EntityId entity(Map.Entry<EntityKind, String> found) {

@@ -46,7 +46,7 @@ public final class JdbcAuditTrail implements AuditTrail {
 
     @Override
     public FabricStatus statusAt(Instant moment) {
-        long millis = Math.clamp(moment.toEpochMilli(), 1, Fork.LATEST);
+        long millis = Math.clamp(moment.toEpochMilli(), 1, IntervalTreeNode.LATEST);
         var assembly = new StatusAssembly();
         try (var connection = database.getConnection()) {
             // In auto-commit mode PostgreSQL's driver reads all rows before it gives the first.
@@ -85,12 +85,19 @@ public final class JdbcAuditTrail implements AuditTrail {
         var select = "SELECT kind, entity, begins, fact FROM standing s ";
         var join = "JOIN (VALUES %s) AS n (node) ON s.fork = n.node ";
         var parts = new ArrayList<String>();
-        parts.add(select + "WHERE fork = %d AND begins <= %d".formatted(Fork.OPEN, millis));
-        var before = Fork.before(millis);
+        parts.add(
+                select
+                        + "WHERE fork = %d AND begins <= %d"
+                                .formatted(IntervalTreeNode.OPEN, millis));
+        var before = IntervalTreeNode.before(millis);
         if (!before.isEmpty()) {
             parts.add(select + join.formatted(values(before)) + "WHERE ends > " + millis);
         }
-        parts.add(select + join.formatted(values(Fork.from(millis))) + "WHERE begins <= " + millis);
+        parts.add(
+                select
+                        + join.formatted(values(IntervalTreeNode.from(millis)))
+                        + "WHERE begins <= "
+                        + millis);
         return String.join(" UNION ALL ", parts);
     }
 

@@ -19,7 +19,7 @@ final class JdbcNaming implements AutoCloseable {
         insert = connection.prepareStatement("INSERT INTO entity_name VALUES (?, ?, ?, ?)");
     }
 
-    void record(Happening happening) throws SQLException {
+    void record(AuditEvent happening) throws SQLException {
         if (happening.entry().sequence() == 1) {
             name(happening, happening.entity().id(), 0);
         }
@@ -28,7 +28,7 @@ final class JdbcNaming implements AutoCloseable {
         }
     }
 
-    private void name(Happening happening, String name, long since) throws SQLException {
+    private void name(AuditEvent happening, String name, long since) throws SQLException {
         var entity = happening.entity();
         update.setLong(1, since);
         update.setString(2, entity.id());

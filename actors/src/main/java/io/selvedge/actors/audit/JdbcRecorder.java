@@ -50,7 +50,7 @@ final class JdbcRecorder implements Recorder {
     }
 
     @Override
-    public void record(List<Happening> happenings) throws SQLException {
+    public void record(List<AuditEvent> happenings) throws SQLException {
         var fresh = fresh(happenings);
         asked.clear();
         try (var insert = connection.prepareStatement(HISTORY)) {
@@ -60,7 +60,7 @@ final class JdbcRecorder implements Recorder {
             }
             insert.executeBatch();
         }
-        try (var standings = new JdbcStandings(connection);
+        try (var standings = new JdbcFactIntervals(connection);
                 var names = new JdbcNaming(connection)) {
             for (var each : fresh) {
                 standings.record(each);
@@ -101,9 +101,9 @@ final class JdbcRecorder implements Recorder {
         }
     }
 
-    private List<Happening> fresh(List<Happening> happenings) throws SQLException {
+    private List<AuditEvent> fresh(List<AuditEvent> happenings) throws SQLException {
         var last = new HashMap<EntityId, Long>();
-        var fresh = new ArrayList<Happening>();
+        var fresh = new ArrayList<AuditEvent>();
         for (var each : happenings) {
             long before = lastOf(each.entity(), last);
             long sequence = each.entry().sequence();

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The audit in memory: the past is played again for each question. Thread-safe. */
 public final class MemoryAuditTrail implements AuditTrail, Recorder, DisplayNames {
-    private final Map<EntityId, List<Happening>> past = new TreeMap<>();
+    private final Map<EntityId, List<AuditEvent>> past = new TreeMap<>();
     private final Map<EntityKind, Map<String, Naming>> names = new TreeMap<>();
 
     private record Naming(String entity, long since) {}
@@ -27,7 +27,7 @@ public final class MemoryAuditTrail implements AuditTrail, Recorder, DisplayName
     private record Part(EntityId entity, String part) {}
 
     @Override
-    public synchronized void record(List<Happening> happenings) {
+    public synchronized void record(List<AuditEvent> happenings) {
         for (var next : happenings) {
             var known = past.computeIfAbsent(next.entity(), _ -> new ArrayList<>());
             if (next.entry().sequence() == known.size() + 1) {
@@ -63,7 +63,7 @@ public final class MemoryAuditTrail implements AuditTrail, Recorder, DisplayName
                 past.getOrDefault(id, List.of()).stream()
                         .filter(each -> each.entry().sequence() > query.after())
                         .filter(each -> isWithin(each.millis(), query))
-                        .map(Happening::entry)
+                        .map(AuditEvent::entry)
                         .filter(each -> query.notes() || !Query.NOTES.contains(each.event()))
                         .toList();
         var all = fit.stream();
@@ -84,8 +84,8 @@ public final class MemoryAuditTrail implements AuditTrail, Recorder, DisplayName
 
     @Override
     public synchronized FabricStatus statusAt(Instant moment) {
-        var last = new LinkedHashMap<Part, Happening>();
-        var stands = new HashMap<Part, Standing>();
+        var last = new LinkedHashMap<Part, AuditEvent>();
+        var stands = new HashMap<Part, FactChange>();
         for (var happening : past.values().stream().flatMap(List::stream).toList()) {
             for (var standing : happening.standings()) {
                 var part = new Part(happening.entity(), standing.part());
@@ -96,7 +96,8 @@ public final class MemoryAuditTrail implements AuditTrail, Recorder, DisplayName
                     last.put(part, happening);
                     stands.put(
                             part,
-                            new Standing(standing.part(), standing.after(stood(stands.get(part)))));
+                            new FactChange(
+                                    standing.part(), standing.after(stood(stands.get(part)))));
                 }
             }
         }
@@ -111,7 +112,7 @@ public final class MemoryAuditTrail implements AuditTrail, Recorder, DisplayName
         return assembly.at(moment);
     }
 
-    private static @Nullable Fact stood(@Nullable Standing standing) {
+    private static @Nullable Fact stood(@Nullable FactChange standing) {
         return standing == null ? null : standing.fact();
     }
 

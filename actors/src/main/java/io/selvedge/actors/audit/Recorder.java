@@ -9,5 +9,5 @@ import java.util.List;
  * next is taken once; what was taken before is passed over.
  */
 interface Recorder {
-    void record(List<Happening> happenings) throws Exception;
+    void record(List<AuditEvent> happenings) throws Exception;
 }

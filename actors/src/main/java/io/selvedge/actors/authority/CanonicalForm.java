@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.authority;
 
-import io.selvedge.fabric.record.Sha256;
 import io.selvedge.model.Bytes;
+import io.selvedge.replication.record.Sha256;
 import java.lang.reflect.RecordComponent;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

@@ -5,7 +5,7 @@ package io.selvedge.actors.authority;
 import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.command.TunnelCommand;
-import io.selvedge.actors.entity.Core;
+import io.selvedge.actors.entity.EntityDefinition;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.fabric.FabricEntity;
 import io.selvedge.actors.named.NamedCommand;
@@ -13,10 +13,10 @@ import io.selvedge.actors.named.NamedEntity;
 import io.selvedge.actors.named.NamedKind;
 import io.selvedge.actors.node.NodeEntity;
 import io.selvedge.actors.tunnel.TunnelEntity;
-import io.selvedge.fabric.record.Sha256;
-import io.selvedge.fabric.record.Signer;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Subject;
+import io.selvedge.replication.record.Sha256;
+import io.selvedge.replication.record.Signer;
 import java.nio.charset.StandardCharsets;
 
 /**
@@ -33,18 +33,20 @@ public record EntityCores(String cluster, Signer signer) {
         return Sha256.of(signer.sign(SEAL));
     }
 
-    public Core<?, ?, ?> of(EntityId id) {
+    public EntityDefinition<?, ?, ?> of(EntityId id) {
         return switch (id.kind()) {
-            case CLUSTER -> new Core<>(new FabricEntity(signer), FabricCommand.class);
+            case CLUSTER -> new EntityDefinition<>(new FabricEntity(signer), FabricCommand.class);
             case NODE ->
-                    new Core<>(new NodeEntity(Subject.parse(id.id()), signer), NodeCommand.class);
-            case TUNNEL -> new Core<>(new TunnelEntity(), TunnelCommand.class);
+                    new EntityDefinition<>(
+                            new NodeEntity(Subject.parse(id.id()), signer), NodeCommand.class);
+            case TUNNEL -> new EntityDefinition<>(new TunnelEntity(), TunnelCommand.class);
             case COMMUNITY -> named(NamedKind.COMMUNITY, id.id());
             case SERVICE -> named(NamedKind.SERVICE, id.id());
         };
     }
 
-    private Core<?, ?, ?> named(NamedKind kind, String name) {
-        return new Core<>(new NamedEntity(kind, cluster, name, signer), NamedCommand.class);
+    private EntityDefinition<?, ?, ?> named(NamedKind kind, String name) {
+        return new EntityDefinition<>(
+                new NamedEntity(kind, cluster, name, signer), NamedCommand.class);
     }
 }

@@ -3,21 +3,20 @@
 package io.selvedge.actors.authority;
 
 import io.selvedge.actors.allocation.NodeKeys;
-import io.selvedge.actors.command.Departure;
 import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.command.NodeSpec;
+import io.selvedge.actors.command.RemovalReason;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.actors.entity.Mandate;
-import io.selvedge.actors.entity.Portions;
-import io.selvedge.actors.fabric.Directory;
+import io.selvedge.actors.entity.IntentVersion;
+import io.selvedge.actors.entity.MessageChunks;
 import io.selvedge.actors.fabric.FabricPrefixes;
+import io.selvedge.actors.fabric.NodeDirectory;
 import io.selvedge.actors.named.NamedCommand;
-import io.selvedge.actors.publication.Writers;
-import io.selvedge.fabric.record.SignedRecord;
+import io.selvedge.actors.publication.SlotOwners;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
@@ -27,6 +26,7 @@ import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
+import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.wire.RecordCodec;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -51,13 +51,13 @@ public final class IntentRouter {
     private final SortedSet<String> revoked;
     private final String digest;
     private final int portion;
-    private final RouterMemory memory;
+    private final IntentRouterCache memory;
 
     /**
      * @param keys that nodes are registered with, by name
      */
     public IntentRouter(Intent intent, SortedMap<String, NodeKeys> keys) {
-        this(intent, keys, new TreeSet<>(), Portions.SIZE);
+        this(intent, keys, new TreeSet<>(), MessageChunks.SIZE);
     }
 
     /**
@@ -68,8 +68,8 @@ public final class IntentRouter {
             Intent intent,
             SortedMap<String, NodeKeys> keys,
             SortedSet<String> revoked,
-            RouterMemory memory) {
-        this(intent, keys, revoked, memory, Portions.SIZE);
+            IntentRouterCache memory) {
+        this(intent, keys, revoked, memory, MessageChunks.SIZE);
     }
 
     /**
@@ -80,14 +80,14 @@ public final class IntentRouter {
             SortedMap<String, NodeKeys> keys,
             SortedSet<String> revoked,
             int portion) {
-        this(intent, keys, revoked, new RouterMemory(), portion);
+        this(intent, keys, revoked, new IntentRouterCache(), portion);
     }
 
     private IntentRouter(
             Intent intent,
             SortedMap<String, NodeKeys> keys,
             SortedSet<String> revoked,
-            RouterMemory memory,
+            IntentRouterCache memory,
             int portion) {
         this.intent = intent.inParts();
         this.revoked = Collections.unmodifiableSortedSet(new TreeSet<>(revoked));
@@ -117,26 +117,28 @@ public final class IntentRouter {
      * @param localRoutes what the authority's host reaches already
      * @param chance 32 random bytes
      */
-    public Routes intend(Directory known, SortedSet<Cidr> localRoutes, Bytes chance) {
+    public Routes intend(NodeDirectory known, SortedSet<Cidr> localRoutes, Bytes chance) {
         var fabric = intent.fabric();
-        if (Portions.size(fabric.toString()) > Portions.SIZE) {
+        if (MessageChunks.size(fabric.toString()) > MessageChunks.SIZE) {
             return new Routes(List.of(), List.of(tooLarge("Fabric", fabric.cluster())));
         }
-        boolean isNew = known.mandate().equals(Mandate.NONE);
+        boolean isNew = known.mandate().equals(IntentVersion.NONE);
         var taken = isNew ? FabricPrefixes.taken(localRoutes) : new TreeSet<Cidr>();
-        var portions = Portions.of(Change.between(known, intent), Change::size, portion);
+        var portions =
+                MessageChunks.of(
+                        NodeSetChange.between(known, intent), NodeSetChange::size, portion);
         boolean whole = portions.size() <= 1;
         long basis = known.mandate().revision();
         var outgoing = new ArrayList<CommandEnvelope>();
-        for (var changes : portions.isEmpty() ? List.of(List.<Change>of()) : portions) {
+        for (var changes : portions.isEmpty() ? List.of(List.<NodeSetChange>of()) : portions) {
             var admitted = new TreeMap<String, String>();
             var dismissed = new TreeSet<String>();
             var named = new TreeSet<EntityId>();
             for (var change : changes) {
                 switch (change) {
-                    case Change.Admission(var node, var uid) -> admitted.put(node, uid);
-                    case Change.Dismissal(var node) -> dismissed.add(node);
-                    case Change.Naming(var entity) -> named.add(entity);
+                    case NodeSetChange.Admission(var node, var uid) -> admitted.put(node, uid);
+                    case NodeSetChange.Dismissal(var node) -> dismissed.add(node);
+                    case NodeSetChange.Naming(var entity) -> named.add(entity);
                 }
             }
             outgoing.add(
@@ -150,12 +152,12 @@ public final class IntentRouter {
     }
 
     /** What the others hear; nothing while the directory is of another intent. */
-    public Routes route(Directory directory) {
-        return route(directory, new Confirmed());
+    public Routes route(NodeDirectory directory) {
+        return route(directory, new AckedCommands());
     }
 
     /** The same, less what they have confirmed. */
-    public Routes route(Directory directory, Confirmed confirmed) {
+    public Routes route(NodeDirectory directory, AckedCommands confirmed) {
         return digest.equals(directory.digest())
                 ? new Routing(directory, confirmed).routes()
                 : new Routes(List.of(), List.of());
@@ -165,12 +167,12 @@ public final class IntentRouter {
     private static int size(EntityCommand command) {
         return command instanceof NamedCommand.Declare(_, ServiceSpec spec)
                 ? 2 * RecordCodec.payload(spec).size()
-                : Portions.size(command.toString());
+                : MessageChunks.size(command.toString());
     }
 
     private static String tooLarge(String kind, String name) {
         return "%s %s is larger than what cloud nodes tell each other at once (%d bytes): make several of it"
-                .formatted(kind, name, Portions.SIZE);
+                .formatted(kind, name, MessageChunks.SIZE);
     }
 
     /**
@@ -179,14 +181,15 @@ public final class IntentRouter {
      *
      * @param writers of the directory, or of an authority that knows nothing any more
      */
-    public static List<CommandEnvelope> found(Writers writers, Collection<SignedRecord> records) {
+    public static List<CommandEnvelope> found(
+            SlotOwners writers, Collection<SignedRecord> records) {
         var byEntity = new TreeMap<EntityId, List<SignedRecord>>();
         for (var record : records) {
             byEntity.computeIfAbsent(writers.of(record.slot()), _ -> new ArrayList<>()).add(record);
         }
         var outgoing = new ArrayList<CommandEnvelope>();
         byEntity.forEach((entity, all) -> {
-            for (var own : Portions.of(all, SignedRecord::size, Portions.SIZE)) {
+            for (var own : MessageChunks.of(all, SignedRecord::size, MessageChunks.SIZE)) {
                 outgoing.add(new CommandEnvelope(entity, found(entity.kind(), own)));
             }
         });
@@ -204,13 +207,13 @@ public final class IntentRouter {
 
     /** One routing under way. */
     private final class Routing {
-        private final Directory directory;
-        private final Confirmed confirmed;
+        private final NodeDirectory directory;
+        private final AckedCommands confirmed;
         private final Map<String, Subject> present = new TreeMap<>();
         private final List<CommandEnvelope> outgoing = new ArrayList<>();
         private final List<String> problems = new ArrayList<>();
 
-        Routing(Directory directory, Confirmed confirmed) {
+        Routing(NodeDirectory directory, AckedCommands confirmed) {
             this.confirmed = confirmed;
             this.directory = directory;
             directory
@@ -255,8 +258,8 @@ public final class IntentRouter {
                                         ? new NodeCommand.Remove(
                                                 mandate,
                                                 revoked.contains(name)
-                                                        ? Departure.REVOKED
-                                                        : Departure.UNDECLARED)
+                                                        ? RemovalReason.REVOKED
+                                                        : RemovalReason.UNDECLARED)
                                         : new NodeCommand.Declare(
                                                 mandate,
                                                 new NodeSpec(
@@ -313,7 +316,7 @@ public final class IntentRouter {
             if (!confirmed.isNews(entity, command)) {
                 return;
             }
-            if (size(command) <= Portions.SIZE) {
+            if (size(command) <= MessageChunks.SIZE) {
                 outgoing.add(new CommandEnvelope(entity, command));
             } else {
                 var kind = entity.kind().name();

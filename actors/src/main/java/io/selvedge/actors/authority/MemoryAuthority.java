@@ -3,21 +3,21 @@
 package io.selvedge.actors.authority;
 
 import io.selvedge.actors.entity.CommandEnvelope;
-import io.selvedge.actors.entity.Core;
 import io.selvedge.actors.entity.Decision;
 import io.selvedge.actors.entity.Entity;
 import io.selvedge.actors.entity.EntityCommand;
+import io.selvedge.actors.entity.EntityDefinition;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.actors.entity.Mandate;
+import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.Query;
 import io.selvedge.actors.entity.QueryResult;
-import io.selvedge.actors.fabric.Directory;
 import io.selvedge.actors.fabric.KeyHolders;
-import io.selvedge.actors.publication.Writers;
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.record.Signer;
+import io.selvedge.actors.fabric.NodeDirectory;
+import io.selvedge.actors.publication.SlotOwners;
 import io.selvedge.model.Subject;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.Signer;
 import io.selvedge.report.Receipt;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -74,20 +74,20 @@ public final class MemoryAuthority {
     }
 
     /** Empty before the fabric was created. */
-    public Optional<Directory> directory() {
+    public Optional<NodeDirectory> directory() {
         if (!hosted.containsKey(self())) {
             return Optional.empty();
         }
-        var directory = query(self(), Directory.Behind.NOBODY);
+        var directory = query(self(), NodeDirectory.Behind.NOBODY);
         while (!directory.isWhole()) {
             directory = directory.with(query(self(), directory.next()));
         }
-        return Optional.of(directory).filter(read -> !read.mandate().equals(Mandate.NONE));
+        return Optional.of(directory).filter(read -> !read.mandate().equals(IntentVersion.NONE));
     }
 
     /** Who writes what, as far as the Cluster knows. */
-    public Writers writers() {
-        return new Writers(
+    public SlotOwners writers() {
+        return new SlotOwners(
                 cluster,
                 key ->
                         Optional.ofNullable(
@@ -224,7 +224,7 @@ public final class MemoryAuthority {
         private final List<E> journal = new ArrayList<>();
         private S state;
 
-        Hosted(Core<C, E, S> core) {
+        Hosted(EntityDefinition<C, E, S> core) {
             this.entity = core.entity();
             this.commands = core.commands();
             this.state = entity.empty();

@@ -4,14 +4,14 @@ package io.selvedge.actors.authority;
 
 import io.selvedge.actors.authority.MemoryAuthority.Journaled;
 import io.selvedge.actors.entity.EntityId;
-import io.selvedge.actors.publication.Writers;
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.record.Signer;
-import io.selvedge.fabric.record.Statement;
-import io.selvedge.fabric.trust.View;
+import io.selvedge.actors.publication.SlotOwners;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.Slot;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.Signer;
+import io.selvedge.replication.trust.View;
 import java.util.Collection;
 import java.util.List;
 import java.util.SortedSet;
@@ -60,7 +60,7 @@ public record RebuiltJournal(
                 newest.stream()
                         .filter(record -> record.header().writer().equals(authority))
                         .toList();
-        IntentRouter.found(new Writers(cluster), own).forEach(host::send);
+        IntentRouter.found(new SlotOwners(cluster), own).forEach(host::send);
         host.settle();
         var directory =
                 host.directory()
@@ -86,7 +86,7 @@ public record RebuiltJournal(
         return one.version().compareTo(other.version()) >= 0 ? one : other;
     }
 
-    private static List<Statement> statements(Collection<SignedRecord> records) {
+    private static List<DecodedRecord> statements(Collection<SignedRecord> records) {
         return records.stream().flatMap(record -> record.statement().stream()).toList();
     }
 

@@ -7,12 +7,12 @@ import io.selvedge.actors.allocation.LostAllocation;
 import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.actors.entity.Mandate;
-import io.selvedge.fabric.record.SignedRecord;
+import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Version;
+import io.selvedge.replication.record.SignedRecord;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
@@ -74,7 +74,8 @@ public sealed interface FabricCommand extends EntityCommand {
      *
      * @param mandate under which the node was wanted so; of two claims the later one counts
      */
-    record Allocate(String uid, Mandate mandate, AllocationClaim claim) implements FabricCommand {}
+    record Allocate(String uid, IntentVersion mandate, AllocationClaim claim)
+            implements FabricCommand {}
 
     /** The fabric holds records of this entity. */
     record Found(List<SignedRecord> records) implements FabricCommand {

@@ -6,10 +6,10 @@ import io.selvedge.actors.allocation.Allocation;
 import io.selvedge.actors.allocation.AllocationClaim;
 import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.actors.entity.Mandate;
+import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.ReportId;
-import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.model.Subject;
+import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.wire.ReportMessage.Batch;
 import io.selvedge.wire.ReportMessage.Hello;
 import java.time.Instant;
@@ -24,14 +24,14 @@ public sealed interface NodeCommand extends EntityCommand {
     }
 
     /** The node is wanted so. */
-    record Declare(Mandate mandate, NodeSpec spec) implements NodeCommand {}
+    record Declare(IntentVersion mandate, NodeSpec spec) implements NodeCommand {}
 
     /**
      * The node is wanted no more.
      *
      * @param why null from versions that did not say it
      */
-    record Remove(Mandate mandate, @Nullable Departure why) implements NodeCommand {}
+    record Remove(IntentVersion mandate, @Nullable RemovalReason why) implements NodeCommand {}
 
     /** The Cluster's answer to a claim. */
     record Grant(AllocationClaim claim, Allocation allocation) implements NodeCommand {}

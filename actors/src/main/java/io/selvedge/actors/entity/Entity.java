@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.entity;
 
-import io.selvedge.fabric.record.SignedRecord;
+import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.report.Receipt;
 import java.util.List;
 import java.util.Optional;
@@ -42,7 +42,7 @@ public interface Entity<C extends EntityCommand, E, S> {
 
     /** What others may know of the state. */
     default QueryResult query(S state, Query<?> query) {
-        if (query instanceof StandingRecords.From from) {
+        if (query instanceof PublishedRecords.From from) {
             return from.of(standing(state));
         }
         throw new IllegalArgumentException("no entity of this kind answers " + query);

@@ -10,7 +10,7 @@ import io.selvedge.actors.command.FabricCommand.Allocate;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.Decision;
-import io.selvedge.actors.entity.Mandate;
+import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.fabric.FabricEvent.AddressGiven;
 import io.selvedge.actors.fabric.FabricEvent.KeysClaimed;
 import io.selvedge.actors.fabric.FabricEvent.PodsClaimed;
@@ -39,7 +39,7 @@ final class Allocator {
     private final Founded state;
     private final Allocations holdings;
     private final String uid;
-    private final Mandate mandate;
+    private final IntentVersion mandate;
     private final AllocationClaim claim;
     private final List<FabricEvent> events = new ArrayList<>();
 
@@ -84,7 +84,7 @@ final class Allocator {
      */
     private boolean isOvertaken() {
         return mandate.epoch() < state.published().epoch()
-                || mandate.isBefore(holdings.claims().getOrDefault(uid, Mandate.NONE));
+                || mandate.isBefore(holdings.claims().getOrDefault(uid, IntentVersion.NONE));
     }
 
     private Decision<FabricEvent> allot(IpAddress address) {

@@ -10,12 +10,12 @@ import io.selvedge.actors.command.FabricCommand.FallBehind;
 import io.selvedge.actors.command.FabricCommand.Found;
 import io.selvedge.actors.command.FabricCommand.Intend;
 import io.selvedge.actors.entity.Decision;
+import io.selvedge.actors.entity.DecisionBuilder;
 import io.selvedge.actors.entity.Entity;
 import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.actors.entity.Portions;
+import io.selvedge.actors.entity.MessageChunks;
 import io.selvedge.actors.entity.Query;
 import io.selvedge.actors.entity.QueryResult;
-import io.selvedge.actors.entity.Step;
 import io.selvedge.actors.fabric.FabricEvent.AddressGiven;
 import io.selvedge.actors.fabric.FabricEvent.Created;
 import io.selvedge.actors.fabric.FabricEvent.EpochBegun;
@@ -34,13 +34,13 @@ import io.selvedge.actors.fabric.FabricState.Founded;
 import io.selvedge.actors.fabric.FabricState.Member;
 import io.selvedge.actors.fabric.FabricState.Unborn;
 import io.selvedge.actors.publication.PublicationState;
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.record.Signer;
-import io.selvedge.fabric.record.Statement;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.Revocation;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.Signer;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -106,10 +106,10 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
     @Override
     public QueryResult query(FabricState state, Query<?> query) {
         return switch (query) {
-            case Directory.Behind behind ->
+            case NodeDirectory.Behind behind ->
                     state instanceof Founded founded
-                            ? behind.of(founded, Portions.SIZE)
-                            : Directory.UNBORN;
+                            ? behind.of(founded, MessageChunks.SIZE)
+                            : NodeDirectory.UNBORN;
             case KeyHolders.Of of ->
                     state instanceof Founded founded
                             ? of.in(founded)
@@ -154,7 +154,7 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
 
     /** A lost authority begins again from its own settings; a restored one takes what it lacks. */
     private Decision<FabricEvent> found(FabricState state, Found found) {
-        var step = new Step<FabricEvent, FabricState>(state, this::evolve);
+        var step = new DecisionBuilder<FabricEvent, FabricState>(state, this::evolve);
         for (var record : found.records()) {
             record.statement()
                     .filter(_ -> record.header().writer().equals(signer.key()))
@@ -167,7 +167,9 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
     }
 
     private static void recover(
-            Step<FabricEvent, FabricState> step, SignedRecord record, Statement said) {
+            DecisionBuilder<FabricEvent, FabricState> step,
+            SignedRecord record,
+            DecodedRecord said) {
         if (step.state() instanceof Unborn && said.payload() instanceof FabricSettings lost) {
             long epoch = record.version().epoch() + 1;
             step.happen(new Created(lost.cluster(), epoch, lost.fabricCidr()));
@@ -188,7 +190,7 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
     }
 
     private Decision<FabricEvent> fallBehind(FabricState state, FallBehind behind) {
-        var step = new Step<FabricEvent, FabricState>(state, this::evolve);
+        var step = new DecisionBuilder<FabricEvent, FabricState>(state, this::evolve);
         if (!(state instanceof Founded founded)) {
             return Decision.refused(
                     "records of %s were found before those of the fabric"
@@ -211,7 +213,7 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
 
     /** What the fabric says of a node is believed where it contradicts nothing that is known. */
     private static void takeBack(
-            Step<FabricEvent, FabricState> step, Founded founded, LostAllocation lost) {
+            DecisionBuilder<FabricEvent, FabricState> step, Founded founded, LostAllocation lost) {
         var holdings = founded.holdings();
         String uid = lost.uid();
         if (!founded.members().containsKey(lost.name()) && !isUidOf(founded.members(), uid)) {
@@ -230,7 +232,7 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
     }
 
     private static void takeBack(
-            Step<FabricEvent, FabricState> step,
+            DecisionBuilder<FabricEvent, FabricState> step,
             Allocations holdings,
             String uid,
             IpAddress address) {

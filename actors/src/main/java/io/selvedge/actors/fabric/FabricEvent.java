@@ -6,12 +6,12 @@ import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.entity.EntityId;
-import io.selvedge.actors.entity.Mandate;
-import io.selvedge.fabric.record.SignedRecord;
+import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordKey;
+import io.selvedge.replication.record.SignedRecord;
 import java.util.Collections;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -60,7 +60,7 @@ public sealed interface FabricEvent {
     record PodsGiven(String uid, Cidr podCidr) implements FabricEvent {}
 
     /** A node has the pod CIDRs of its manifest, instead of those that it had so before. */
-    record PodsClaimed(String uid, Mandate mandate, SortedSet<Cidr> podCidrs)
+    record PodsClaimed(String uid, IntentVersion mandate, SortedSet<Cidr> podCidrs)
             implements FabricEvent {
         public PodsClaimed {
             podCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(podCidrs));

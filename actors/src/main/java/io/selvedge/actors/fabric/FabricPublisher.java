@@ -2,11 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.fabric;
 
-import io.selvedge.actors.entity.Step;
+import io.selvedge.actors.entity.DecisionBuilder;
 import io.selvedge.actors.fabric.FabricEvent.Published;
 import io.selvedge.actors.fabric.FabricState.Founded;
 import io.selvedge.actors.publication.Publication;
-import io.selvedge.fabric.record.Signer;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.ConnectorPorts;
@@ -16,6 +15,7 @@ import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
+import io.selvedge.replication.record.Signer;
 import java.util.List;
 import java.util.Objects;
 import java.util.SortedMap;
@@ -29,16 +29,16 @@ final class FabricPublisher {
     private FabricPublisher() {}
 
     /** Publishes anew what stands; the first settings come with the first whole intent. */
-    static Step<FabricEvent, FabricState> standingSettings(
-            Signer signer, Step<FabricEvent, FabricState> step) {
+    static DecisionBuilder<FabricEvent, FabricState> standingSettings(
+            Signer signer, DecisionBuilder<FabricEvent, FabricState> step) {
         return step.state() instanceof Founded founded && standing(founded) != null
                 ? settings(signer, step)
                 : step;
     }
 
     /** Publishes what is due. */
-    static Step<FabricEvent, FabricState> settings(
-            Signer signer, Step<FabricEvent, FabricState> step) {
+    static DecisionBuilder<FabricEvent, FabricState> settings(
+            Signer signer, DecisionBuilder<FabricEvent, FabricState> step) {
         if (!(step.state() instanceof Founded state) || state.intent() == null) {
             return step;
         }

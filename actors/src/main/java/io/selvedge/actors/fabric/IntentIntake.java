@@ -4,7 +4,7 @@ package io.selvedge.actors.fabric;
 
 import io.selvedge.actors.command.FabricCommand.Intend;
 import io.selvedge.actors.entity.Decision;
-import io.selvedge.actors.entity.Step;
+import io.selvedge.actors.entity.DecisionBuilder;
 import io.selvedge.actors.fabric.FabricEvent.Created;
 import io.selvedge.actors.fabric.FabricEvent.EpochBegun;
 import io.selvedge.actors.fabric.FabricEvent.Intended;
@@ -14,10 +14,10 @@ import io.selvedge.actors.fabric.FabricEvent.NodeAdmitted;
 import io.selvedge.actors.fabric.FabricEvent.NodeDismissed;
 import io.selvedge.actors.fabric.FabricState.Founded;
 import io.selvedge.actors.fabric.FabricState.Unborn;
-import io.selvedge.fabric.record.Sha256;
-import io.selvedge.fabric.record.Signer;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
+import io.selvedge.replication.record.Sha256;
+import io.selvedge.replication.record.Signer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -42,7 +42,9 @@ final class IntentIntake {
     }
 
     Decision<FabricEvent> decide(FabricState state) {
-        var step = new Step<FabricEvent, FabricState>(state, new FabricEntity(signer)::evolve);
+        var step =
+                new DecisionBuilder<FabricEvent, FabricState>(
+                        state, new FabricEntity(signer)::evolve);
         if (state instanceof Unborn && !create(step)) {
             return step.decision();
         }
@@ -60,7 +62,7 @@ final class IntentIntake {
         return step.decision();
     }
 
-    private boolean create(Step<FabricEvent, FabricState> step) {
+    private boolean create(DecisionBuilder<FabricEvent, FabricState> step) {
         var wanted = intend.fabric().fabricCidr();
         if (wanted != null) {
             if (overlapsAny(wanted, foreign())) {
@@ -119,7 +121,7 @@ final class IntentIntake {
         return foreign;
     }
 
-    private void takeIn(Step<FabricEvent, FabricState> step, Founded before) {
+    private void takeIn(DecisionBuilder<FabricEvent, FabricState> step, Founded before) {
         if (before.published().isBehind()) {
             step.happen(new EpochBegun(before.published().found() + 1));
         }
@@ -147,7 +149,7 @@ final class IntentIntake {
     }
 
     private List<FabricEvent> admissions(
-            Step<FabricEvent, FabricState> step, Founded before, long revision) {
+            DecisionBuilder<FabricEvent, FabricState> step, Founded before, long revision) {
         var taken = new HashSet<String>();
         before.members().values().forEach(member -> taken.add(member.uid()));
         var admissions = new ArrayList<FabricEvent>();

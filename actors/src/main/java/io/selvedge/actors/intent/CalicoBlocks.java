@@ -19,12 +19,12 @@ import java.util.stream.Collectors;
  * they come and go without anybody's word, so none ends a node.
  */
 final class CalicoBlocks {
-    private final StandingObjects objects;
+    private final EffectiveObjects objects;
     private final List<OfBlock> blocks;
     private final Map<String, List<OfBlock>> byNode;
     private final boolean isThere;
 
-    CalicoBlocks(StandingObjects objects) {
+    CalicoBlocks(EffectiveObjects objects) {
         this.objects = objects;
         this.blocks = objects.all(OfBlock.class);
         this.byNode = blocks.stream().collect(Collectors.groupingBy(OfBlock::node));
@@ -55,9 +55,9 @@ final class CalicoBlocks {
                     && node.isEdge()
                     && objects.stands(node)) {
                 if (objects.isAsBefore(block) && !objects.isAsBefore(node)) {
-                    objects.refuse(node, Misfits.overlap(other, own));
+                    objects.refuse(node, ConflictErrors.overlap(other, own));
                 } else {
-                    objects.say(Misfits.overlap(own, other));
+                    objects.say(ConflictErrors.overlap(own, other));
                 }
             }
         }
@@ -70,7 +70,8 @@ final class CalicoBlocks {
             blocks.stream()
                     .filter(block -> block.cidr().value().overlaps(pool.value().cidr()))
                     .forEach(block ->
-                            objects.say(Misfits.overlap(new Claim(block, block.cidr()), other)));
+                            objects.say(
+                                    ConflictErrors.overlap(new Claim(block, block.cidr()), other)));
         }
     }
 }

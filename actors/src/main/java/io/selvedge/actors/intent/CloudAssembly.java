@@ -33,7 +33,7 @@ final class CloudAssembly {
     /** Bytes around each of them there, at most. */
     private static final int FRAME = 7;
 
-    private final StandingObjects objects;
+    private final EffectiveObjects objects;
     private final OfFabric fabric;
     private final List<OfNode> nodes;
     private final Map<IpAddress, Long> claims;
@@ -41,7 +41,7 @@ final class CloudAssembly {
     /** Also those whose Nodes are refused, and stay as they were in all else. */
     private final Set<String> closed = new HashSet<>();
 
-    CloudAssembly(StandingObjects objects, OfFabric fabric, Declared.Whole read) {
+    CloudAssembly(EffectiveObjects objects, OfFabric fabric, Declared.Whole read) {
         this.objects = objects;
         for (var each : read.declarations()) {
             if (each instanceof OfNode node && node.node().cloudAccess().denied()) {

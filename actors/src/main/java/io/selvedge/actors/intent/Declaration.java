@@ -26,7 +26,7 @@ public sealed interface Declaration {
     /** What it declares, as {@code Node edge1}. */
     String title();
 
-    SourcePlace place();
+    SourceLocation place();
 
     /** What it says, without where: equal for two that declare the same. */
     Object content();
@@ -54,7 +54,7 @@ public sealed interface Declaration {
      */
     record OfNode(
             NodeIntent node,
-            SourcePlace place,
+            SourceLocation place,
             List<Located<Cidr>> podCidrs,
             List<Located<String>> publicHosts,
             Marks marks)
@@ -115,7 +115,7 @@ public sealed interface Declaration {
         public static final NodeCidrs NONE = new NodeCidrs(List.of(), List.of());
     }
 
-    record OfCommunity(String name, SourcePlace place, List<Located<String>> members)
+    record OfCommunity(String name, SourceLocation place, List<Located<String>> members)
             implements Declaration {
         @Override
         public String title() {
@@ -130,7 +130,7 @@ public sealed interface Declaration {
 
     record OfFabric(
             String cluster,
-            SourcePlace place,
+            SourceLocation place,
             List<Located<Cidr>> clusterCidrs,
             List<Located<Cidr>> serviceCidrs,
             List<Located<PodPool>> podPools,
@@ -180,7 +180,7 @@ public sealed interface Declaration {
      */
     record OfService(
             ServiceSpec spec,
-            SourcePlace place,
+            SourceLocation place,
             List<Located<IpAddress>> clusterIps,
             ServiceSpec.Nearness prefers)
             implements Declaration {
@@ -204,7 +204,7 @@ public sealed interface Declaration {
      */
     record OfEndpoints(
             String id,
-            SourcePlace place,
+            SourceLocation place,
             String service,
             SortedMap<String, Integer> ports,
             SortedMap<String, SortedSet<ServiceSpec.Pod>> podsByNode)
@@ -230,7 +230,7 @@ public sealed interface Declaration {
     }
 
     /** Of which addresses Kubernetes gives services theirs (KEP-1880); two may overlap. */
-    record OfServiceCidr(String name, SourcePlace place, List<Located<Cidr>> cidrs)
+    record OfServiceCidr(String name, SourceLocation place, List<Located<Cidr>> cidrs)
             implements Declaration {
         @Override
         public String title() {
@@ -244,7 +244,7 @@ public sealed interface Declaration {
     }
 
     /** Another cluster, and where its pods and services are. */
-    record OfCluster(String name, SourcePlace place, List<Located<Cidr>> cidrs)
+    record OfCluster(String name, SourceLocation place, List<Located<Cidr>> cidrs)
             implements Declaration {
         @Override
         public String title() {
@@ -262,7 +262,7 @@ public sealed interface Declaration {
      *
      * @param cidr null for one that it gives nobody anything of
      */
-    record OfPool(String name, SourcePlace place, @Nullable Located<Cidr> cidr)
+    record OfPool(String name, SourceLocation place, @Nullable Located<Cidr> cidr)
             implements Declaration {
         @Override
         public String title() {
@@ -280,7 +280,7 @@ public sealed interface Declaration {
      *
      * @param node empty while it is nobody's
      */
-    record OfBlock(String name, SourcePlace place, String node, Located<Cidr> cidr)
+    record OfBlock(String name, SourceLocation place, String node, Located<Cidr> cidr)
             implements Declaration {
         @Override
         public String title() {
@@ -294,7 +294,7 @@ public sealed interface Declaration {
     }
 
     /** Belongs to the lab, which reads it itself. */
-    record OfLab(String name, SourcePlace place) implements Declaration {
+    record OfLab(String name, SourceLocation place) implements Declaration {
         @Override
         public String title() {
             return "Lab " + name;

@@ -45,7 +45,7 @@ public final class IntentAssembly {
     /** FabEdge's name for a cluster's connectors among the members of a Community. */
     private static final String ANY_CONNECTOR = "connector";
 
-    private final StandingObjects objects;
+    private final EffectiveObjects objects;
     private final LastGood last;
     private final Memory memory;
 
@@ -57,46 +57,46 @@ public final class IntentAssembly {
         private final Memo<ServicePods.Sources, ServiceIntent> services = new Memo<>();
     }
 
-    private IntentAssembly(StandingObjects objects, LastGood last, Memory memory) {
+    private IntentAssembly(EffectiveObjects objects, LastGood last, Memory memory) {
         this.memory = memory;
         this.objects = objects;
         this.last = last;
     }
 
     /**
-     * Assembles what a source declares: {@link IntentReading.Loaded}, or {@link
-     * IntentReading.Refused} when there is no Fabric that can stand.
+     * Assembles what a source declares: {@link IntentResult.Loaded}, or {@link
+     * IntentResult.Refused} when there is no Fabric that can stand.
      *
      * @param source how errors name it when no single place is to blame
      * @param last with the addresses that host names have now
      */
-    public static IntentReading assemble(String source, Declared.Whole read, LastGood last) {
+    public static IntentResult assemble(String source, Declared.Whole read, LastGood last) {
         return assemble(source, read, last, new Memory());
     }
 
     /** The same, whatever is remembered. */
-    public static IntentReading assemble(
+    public static IntentResult assemble(
             String source, Declared.Whole read, LastGood last, Memory memory) {
-        var objects = new StandingObjects(source, read, last);
+        var objects = new EffectiveObjects(source, read, last);
         var assembly = new IntentAssembly(objects, last, memory);
         OfFabric fabric = null;
         int before;
         do {
             before = objects.refusals();
-            if (!(objects.get(StandingObjects.FABRIC) instanceof OfFabric standing)) {
+            if (!(objects.get(EffectiveObjects.FABRIC) instanceof OfFabric standing)) {
                 break;
             }
             fabric = standing;
             assembly.check(fabric);
         } while (objects.refusals() > before);
         return fabric == null
-                ? new IntentReading.Refused(objects.errors())
+                ? new IntentResult.Refused(objects.errors())
                 : assembly.reading(fabric, read);
     }
 
     private void check(OfFabric fabric) {
         var ranges = new RangeCheck(objects, fabric);
-        new Room(fabric).faults().forEach(error -> objects.refuse(fabric, error));
+        new FabricCidrCheck(fabric).faults().forEach(error -> objects.refuse(fabric, error));
         if (objects.stands(fabric)) {
             ranges.checkOthers();
         }
@@ -121,7 +121,7 @@ public final class IntentAssembly {
             String uid = node.node().uid();
             var before = uid.isEmpty() ? null : byUid.putIfAbsent(uid, node);
             if (before != null && objects.stands(before)) {
-                objects.refuse(node, Misfits.sameUid(node, before));
+                objects.refuse(node, ConflictErrors.sameUid(node, before));
             }
         }
     }
@@ -133,7 +133,7 @@ public final class IntentAssembly {
             for (var address : service.clusterIps()) {
                 var before = byAddress.putIfAbsent(address.value(), service);
                 if (before != null && objects.stands(before)) {
-                    objects.refuse(service, Misfits.sameAddress(address, before));
+                    objects.refuse(service, ConflictErrors.sameAddress(address, before));
                 }
             }
             for (var port : service.spec().ports()) {
@@ -169,7 +169,7 @@ public final class IntentAssembly {
         if (objects.canFallBack(fabric)) {
             objects.refuse(fabric, error);
         } else if (now == null) {
-            objects.bringBack(key, Misfits.connectorGone(connector.node()));
+            objects.bringBack(key, ConflictErrors.connectorGone(connector.node()));
         } else if (!isConnector(now) && objects.canFallBack(now)) {
             objects.refuse(now, error);
         }
@@ -193,7 +193,7 @@ public final class IntentAssembly {
                             "give it the label " + CONNECTOR_LABEL);
         }
         return addresses(connector.publicAddresses(), connector.publicHosts()).isEmpty()
-                ? Misfits.unresolved(connector.publicHosts().getFirst())
+                ? ConflictErrors.unresolved(connector.publicHosts().getFirst())
                 : null;
     }
 
@@ -204,7 +204,7 @@ public final class IntentAssembly {
     private void sayUnresolved(List<Located<String>> hosts) {
         hosts.stream()
                 .filter(host -> !last.hosts().containsKey(host.value()))
-                .forEach(host -> objects.say(Misfits.unresolved(host)));
+                .forEach(host -> objects.say(ConflictErrors.unresolved(host)));
     }
 
     private @Nullable OfNode node(String name) {
@@ -218,7 +218,7 @@ public final class IntentAssembly {
     }
 
     /** What counts by now; the references to what does not are left out, and said. */
-    private IntentReading reading(OfFabric fabric, Declared.Whole read) {
+    private IntentResult reading(OfFabric fabric, Declared.Whole read) {
         var connectors = new TreeMap<String, List<IpAddress>>();
         for (var connector : fabric.connectors()) {
             var name = connector.node().value();
@@ -250,10 +250,10 @@ public final class IntentAssembly {
             communities.put(community.name(), new CommunityIntent(community.name(), members));
         }
         var services = services(fabric);
-        if (connectors.isEmpty() || objects.get(StandingObjects.FABRIC) == null) {
-            return new IntentReading.Refused(objects.errors());
+        if (connectors.isEmpty() || objects.get(EffectiveObjects.FABRIC) == null) {
+            return new IntentResult.Refused(objects.errors());
         }
-        return new IntentReading.Loaded(
+        return new IntentResult.Loaded(
                 new Intent(
                         new FabricIntent(
                                 fabric.cluster(),
@@ -275,7 +275,7 @@ public final class IntentAssembly {
      * Those that can be reached: by an address in the Fabric's prefixes, or by their name alone.
      */
     private SortedMap<String, ServiceIntent> services(OfFabric fabric) {
-        var room = new Room(fabric);
+        var room = new FabricCidrCheck(fabric);
         var pods =
                 new ServicePods(
                         objects.all(OfEndpoints.class),
@@ -298,7 +298,7 @@ public final class IntentAssembly {
             }
         }
         if (!outside.isEmpty()) {
-            objects.say(Misfits.outOfReach(room, outside));
+            objects.say(ConflictErrors.outOfReach(room, outside));
         }
         memory.services.retain(services.keySet());
         return services;
@@ -340,7 +340,7 @@ public final class IntentAssembly {
             String node = member.value().substring(dot + 1);
             if (!of.equals(cluster)) {
                 boolean isKnown = objects.get(Declaration.key("Cluster", of)) != null;
-                objects.say(Misfits.elsewhere(member, of, isKnown, cluster));
+                objects.say(ConflictErrors.elsewhere(member, of, isKnown, cluster));
             } else if (node(node) != null) {
                 known.add(member.value());
             } else if (node.equals(ANY_CONNECTOR)) {

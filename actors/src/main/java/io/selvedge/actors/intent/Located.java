@@ -3,4 +3,4 @@
 package io.selvedge.actors.intent;
 
 /** A value together with the place that declares it. */
-public record Located<T>(T value, SourcePlace place) {}
+public record Located<T>(T value, SourceLocation place) {}

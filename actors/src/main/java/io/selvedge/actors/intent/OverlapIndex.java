@@ -8,13 +8,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Prefixes that may not overlap each other, with their owners: neighbours in order suffice. */
 final class OverlapIndex {
-    private final StandingObjects objects;
+    private final EffectiveObjects objects;
     private final TreeMap<Cidr, Claim> claims = new TreeMap<>();
 
     /** A prefix, and who has it. */
     record Claim(Declaration owner, Located<Cidr> cidr) {}
 
-    OverlapIndex(StandingObjects objects) {
+    OverlapIndex(EffectiveObjects objects) {
         this.objects = objects;
     }
 
@@ -27,9 +27,9 @@ final class OverlapIndex {
         } else if (objects.stands(other.owner())) {
             objects.refuseEither(
                     owner,
-                    Misfits.overlap(claim, other),
+                    ConflictErrors.overlap(claim, other),
                     other.owner(),
-                    Misfits.overlap(other, claim));
+                    ConflictErrors.overlap(other, claim));
         }
     }
 

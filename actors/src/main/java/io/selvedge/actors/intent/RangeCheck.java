@@ -15,10 +15,10 @@ import java.util.stream.Stream;
 
 /** Refuses what would have two give out the same addresses. */
 final class RangeCheck {
-    private final StandingObjects objects;
+    private final EffectiveObjects objects;
     private final OfFabric fabric;
 
-    RangeCheck(StandingObjects objects, OfFabric fabric) {
+    RangeCheck(EffectiveObjects objects, OfFabric fabric) {
         this.objects = objects;
         this.fabric = fabric;
     }
@@ -71,7 +71,7 @@ final class RangeCheck {
 
     /** Holds the pods' prefixes against each other, and the Fabric's. */
     void checkPods() {
-        var room = new Room(fabric);
+        var room = new FabricCidrCheck(fabric);
         var calico = new CalicoBlocks(objects);
         var taken = new OverlapIndex(objects);
         for (var node : objects.all(OfNode.class)) {
@@ -82,7 +82,7 @@ final class RangeCheck {
             } else if (!misfits.isEmpty()
                     && objects.canFallBack(fabric)
                     && objects.isAsBefore(node)) {
-                objects.refuse(fabric, Misfits.unfit(fabric, node));
+                objects.refuse(fabric, ConflictErrors.unfit(fabric, node));
                 return;
             } else {
                 misfits.forEach(error -> objects.refuse(node, error));

@@ -4,15 +4,15 @@ package io.selvedge.actors.named;
 
 import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.actors.entity.Mandate;
-import io.selvedge.fabric.record.SignedRecord;
+import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.model.Payload;
+import io.selvedge.replication.record.SignedRecord;
 import java.util.List;
 
 /** What the entity of a named record is asked. */
 public sealed interface NamedCommand extends EntityCommand {
     /** It is wanted so. */
-    record Declare(Mandate mandate, Payload wanted) implements NamedCommand {
+    record Declare(IntentVersion mandate, Payload wanted) implements NamedCommand {
         @Override
         public EntityKind kind() {
             return NamedKind.of(wanted).entity();
@@ -20,7 +20,7 @@ public sealed interface NamedCommand extends EntityCommand {
     }
 
     /** It is wanted no more. */
-    record Remove(EntityKind kind, Mandate mandate) implements NamedCommand {}
+    record Remove(EntityKind kind, IntentVersion mandate) implements NamedCommand {}
 
     /** The fabric holds records of this entity. */
     record Found(EntityKind kind, List<SignedRecord> records) implements NamedCommand {

@@ -4,20 +4,20 @@ package io.selvedge.actors.named;
 
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.Decision;
+import io.selvedge.actors.entity.DecisionBuilder;
 import io.selvedge.actors.entity.Entity;
 import io.selvedge.actors.entity.EntityId;
-import io.selvedge.actors.entity.Mandate;
-import io.selvedge.actors.entity.Step;
+import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.named.NamedState.Removed;
 import io.selvedge.actors.named.NamedState.Unknown;
 import io.selvedge.actors.named.NamedState.Wanted;
 import io.selvedge.actors.publication.Publication;
 import io.selvedge.actors.publication.PublicationState;
 import io.selvedge.actors.publication.Recovery;
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.record.Signer;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Subject;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.Signer;
 import java.util.List;
 import java.util.Optional;
 
@@ -49,7 +49,7 @@ public final class NamedEntity implements Entity<NamedCommand, NamedEvent, Named
             throw new IllegalArgumentException(
                     "told to the %s %s: %s".formatted(kind.entity(), name, command));
         }
-        var step = new Step<NamedEvent, NamedState>(state, this::evolve);
+        var step = new DecisionBuilder<NamedEvent, NamedState>(state, this::evolve);
         switch (command) {
             case NamedCommand.Declare(var mandate, var wanted) -> {
                 if (isNew(state, mandate) && !isStanding(state, mandate, wanted)) {
@@ -103,18 +103,18 @@ public final class NamedEntity implements Entity<NamedCommand, NamedEvent, Named
                 : Optional.empty();
     }
 
-    private static boolean isNew(NamedState state, Mandate mandate) {
+    private static boolean isNew(NamedState state, IntentVersion mandate) {
         return state.published().heeds(mandate) && !mandate.isBefore(state.mandate());
     }
 
-    private static boolean isStanding(NamedState state, Mandate mandate, Payload wanted) {
+    private static boolean isStanding(NamedState state, IntentVersion mandate, Payload wanted) {
         return state instanceof Wanted(var since, var is, _)
                 && is.equals(wanted)
                 && since.epoch() == mandate.epoch();
     }
 
     /** One that never was needs no removal, but one that was found does. */
-    private static boolean isToBeRemoved(NamedState state, Mandate mandate) {
+    private static boolean isToBeRemoved(NamedState state, IntentVersion mandate) {
         return switch (state) {
             case Unknown(var published) -> !published.records().isEmpty();
             case Wanted _ -> true;
@@ -122,7 +122,7 @@ public final class NamedEntity implements Entity<NamedCommand, NamedEvent, Named
         };
     }
 
-    private void publish(Step<NamedEvent, NamedState> step) {
+    private void publish(DecisionBuilder<NamedEvent, NamedState> step) {
         var published = step.state().published();
         var scope = kind.own(name);
         var edition = new Publication(published, signer, cluster, scope);

@@ -4,9 +4,9 @@ package io.selvedge.actors.named;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import io.selvedge.actors.entity.Mandate;
-import io.selvedge.fabric.record.SignedRecord;
+import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.model.Payload;
+import io.selvedge.replication.record.SignedRecord;
 
 /**
  * What the entity of a named record decided, once and for ever. Cases and fields are only ever
@@ -21,10 +21,10 @@ import io.selvedge.model.Payload;
 })
 public sealed interface NamedEvent {
     /** It is wanted so, and was not before. */
-    record Declared(Mandate mandate, Payload wanted) implements NamedEvent {}
+    record Declared(IntentVersion mandate, Payload wanted) implements NamedEvent {}
 
     /** It is wanted no more. */
-    record Removed(Mandate mandate) implements NamedEvent {}
+    record Removed(IntentVersion mandate) implements NamedEvent {}
 
     /** The fabric gave a record back that a restored journal had lost. */
     record Recovered(SignedRecord record) implements NamedEvent {}

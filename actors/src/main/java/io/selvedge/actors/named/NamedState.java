@@ -5,7 +5,7 @@ package io.selvedge.actors.named;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import io.selvedge.actors.entity.Mandate;
+import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.publication.PublicationState;
 import io.selvedge.model.Payload;
 
@@ -17,7 +17,7 @@ import io.selvedge.model.Payload;
     @JsonSubTypes.Type(name = "removed", value = NamedState.Removed.class)
 })
 public sealed interface NamedState {
-    Mandate mandate();
+    IntentVersion mandate();
 
     PublicationState published();
 
@@ -26,8 +26,8 @@ public sealed interface NamedState {
     /** Nobody declared it yet, though records of it may have been found. */
     record Unknown(@JsonProperty("stand") PublicationState published) implements NamedState {
         @Override
-        public Mandate mandate() {
-            return Mandate.NONE;
+        public IntentVersion mandate() {
+            return IntentVersion.NONE;
         }
 
         @Override
@@ -38,7 +38,9 @@ public sealed interface NamedState {
 
     /** Since it was declared. */
     record Wanted(
-            Mandate mandate, Payload wanted, @JsonProperty("stand") PublicationState published)
+            IntentVersion mandate,
+            Payload wanted,
+            @JsonProperty("stand") PublicationState published)
             implements NamedState {
         @Override
         public NamedState with(PublicationState next) {
@@ -47,7 +49,7 @@ public sealed interface NamedState {
     }
 
     /** Since it was wanted no more. */
-    record Removed(Mandate mandate, @JsonProperty("stand") PublicationState published)
+    record Removed(IntentVersion mandate, @JsonProperty("stand") PublicationState published)
             implements NamedState {
         @Override
         public NamedState with(PublicationState next) {

@@ -5,20 +5,20 @@ package io.selvedge.actors.node;
 import io.selvedge.actors.allocation.Allocation;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.command.NodeSpec;
-import io.selvedge.actors.entity.Step;
+import io.selvedge.actors.entity.DecisionBuilder;
 import io.selvedge.actors.node.NodeState.Removed;
 import io.selvedge.actors.node.NodeState.Unknown;
 import io.selvedge.actors.node.NodeState.Wanted;
 import io.selvedge.actors.publication.Publication;
-import io.selvedge.fabric.record.Possession;
-import io.selvedge.fabric.record.RecordVerifier;
-import io.selvedge.fabric.record.Signer;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
+import io.selvedge.replication.record.ProofOfPossession;
+import io.selvedge.replication.record.RecordVerifier;
+import io.selvedge.replication.record.Signer;
 
 /** A Node's edition: its grant, the roster of its scope, and revocations of its keys. */
 final class GrantPublisher {
@@ -30,7 +30,7 @@ final class GrantPublisher {
         this.signer = signer;
     }
 
-    void publish(Step<NodeEvent, NodeState> step) {
+    void publish(DecisionBuilder<NodeEvent, NodeState> step) {
         var state = step.state();
         var published = state.past().published();
         var edition = new Publication(published, signer, node.cluster(), new Scope.OfNode(node));
@@ -50,7 +50,8 @@ final class GrantPublisher {
         edition.problems().forEach(step::warn);
     }
 
-    private void grant(Wanted wanted, Publication edition, Step<NodeEvent, NodeState> step) {
+    private void grant(
+            Wanted wanted, Publication edition, DecisionBuilder<NodeEvent, NodeState> step) {
         String name = wanted.spec().node().name();
         var registered = NodeClaims.keys(wanted);
         if (registered == null) {
@@ -98,7 +99,8 @@ final class GrantPublisher {
     }
 
     /** None that was made for another authority: nodes would refuse such a grant. */
-    private Bytes possession(Wanted wanted, NodeKeys keys, Step<NodeEvent, NodeState> step) {
+    private Bytes possession(
+            Wanted wanted, NodeKeys keys, DecisionBuilder<NodeEvent, NodeState> step) {
         var proof = keys.possession();
         var granted = wanted.past().published().payload(RecordType.NODE_GRANT, node);
         boolean isStanding =
@@ -108,7 +110,7 @@ final class GrantPublisher {
                         && last.ikeKey().equals(keys.ikeKey());
         if (proof.size() == 0
                 || isStanding
-                || Possession.holds(
+                || ProofOfPossession.holds(
                         signer.key(),
                         keys.recordKey(),
                         keys.ikeKey(),

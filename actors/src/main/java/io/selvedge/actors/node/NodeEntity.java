@@ -6,17 +6,17 @@ import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.command.NodeSpec;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.Decision;
+import io.selvedge.actors.entity.DecisionBuilder;
 import io.selvedge.actors.entity.Entity;
-import io.selvedge.actors.entity.Mandate;
-import io.selvedge.actors.entity.Step;
+import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.node.NodeState.Past;
 import io.selvedge.actors.node.NodeState.Removed;
 import io.selvedge.actors.node.NodeState.Unknown;
 import io.selvedge.actors.node.NodeState.Wanted;
 import io.selvedge.actors.publication.Recovery;
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.record.Signer;
 import io.selvedge.model.Subject;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.Signer;
 import io.selvedge.report.Receipt;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,7 +44,7 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
 
     @Override
     public Decision<NodeEvent> decide(NodeState state, NodeCommand command) {
-        var step = new Step<NodeEvent, NodeState>(state, this::evolve);
+        var step = new DecisionBuilder<NodeEvent, NodeState>(state, this::evolve);
         switch (command) {
             case NodeCommand.Declare(var mandate, var spec) -> {
                 if (isNew(state, mandate) && !isStanding(state, mandate, spec)) {
@@ -92,7 +92,8 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
      * One that came back was gone in between, also when nobody told: its old keys are revoked. Not
      * so when records were found since: their keys may be of a later life, which the journal lost.
      */
-    private void declare(Step<NodeEvent, NodeState> step, Mandate mandate, NodeSpec spec) {
+    private void declare(
+            DecisionBuilder<NodeEvent, NodeState> step, IntentVersion mandate, NodeSpec spec) {
         if (step.state() instanceof Wanted wanted
                 && wanted.spec().admitted() < spec.admitted()
                 && wanted.past().published().found() < wanted.mandate().epoch()) {
@@ -160,22 +161,22 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
                 : Optional.empty();
     }
 
-    private static Past in(Mandate mandate, Past past) {
+    private static Past in(IntentVersion mandate, Past past) {
         return past.with(past.published().inEpoch(mandate.epoch()));
     }
 
-    private static boolean isNew(NodeState state, Mandate mandate) {
+    private static boolean isNew(NodeState state, IntentVersion mandate) {
         return state.past().published().heeds(mandate) && !mandate.isBefore(mandate(state));
     }
 
-    private static boolean isStanding(NodeState state, Mandate mandate, NodeSpec spec) {
+    private static boolean isStanding(NodeState state, IntentVersion mandate, NodeSpec spec) {
         return state instanceof Wanted wanted
                 && wanted.spec().equals(spec)
                 && wanted.mandate().epoch() == mandate.epoch();
     }
 
     /** One that never was needs no removal, but one that was found does. */
-    private static boolean isToBeRemoved(NodeState state, Mandate mandate) {
+    private static boolean isToBeRemoved(NodeState state, IntentVersion mandate) {
         return switch (state) {
             case Unknown(var past) -> !past.published().records().isEmpty();
             case Wanted _ -> true;
@@ -183,9 +184,9 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
         };
     }
 
-    private static Mandate mandate(NodeState state) {
+    private static IntentVersion mandate(NodeState state) {
         return switch (state) {
-            case Unknown _ -> Mandate.NONE;
+            case Unknown _ -> IntentVersion.NONE;
             case Wanted wanted -> wanted.mandate();
             case Removed removed -> removed.mandate();
         };

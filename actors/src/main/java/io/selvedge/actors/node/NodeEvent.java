@@ -7,14 +7,14 @@ import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.selvedge.actors.allocation.Allocation;
 import io.selvedge.actors.allocation.AllocationClaim;
-import io.selvedge.actors.command.Departure;
 import io.selvedge.actors.command.NodeSpec;
-import io.selvedge.actors.entity.Mandate;
+import io.selvedge.actors.command.RemovalReason;
+import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.ReportId;
-import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.model.Hlc;
 import io.selvedge.model.Report;
 import io.selvedge.model.Subject;
+import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.wire.MalformedRecord;
 import io.selvedge.wire.ReportCodec;
 import java.time.Instant;
@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 })
 public sealed interface NodeEvent {
     /** The node is wanted so, and was not before. */
-    record Declared(Mandate mandate, NodeSpec spec) implements NodeEvent {}
+    record Declared(IntentVersion mandate, NodeSpec spec) implements NodeEvent {}
 
     /**
      * The node is wanted no more.
@@ -44,7 +44,8 @@ public sealed interface NodeEvent {
      * @param why null where nobody said it
      */
     record Removed(
-            Mandate mandate, @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Departure why)
+            IntentVersion mandate,
+            @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable RemovalReason why)
             implements NodeEvent {}
 
     /** The Cluster gave the node what it claimed. */
@@ -73,19 +74,22 @@ public sealed interface NodeEvent {
             implements NodeEvent {}
 
     /** The node reported, and it had not been heard before. */
-    record Reported(ReportId id, io.selvedge.model.Reported what, Instant receivedAt)
+    record Reported(ReportId id, io.selvedge.model.TimestampedReport what, Instant receivedAt)
             implements NodeEvent {
         /**
          * A kind that the former release lacks is journaled as that would: it may be rolled back
          * to.
          */
-        static Reported of(ReportId id, io.selvedge.model.Reported what, Instant receivedAt) {
+        static Reported of(
+                ReportId id, io.selvedge.model.TimestampedReport what, Instant receivedAt) {
             var kept =
                     what.report() instanceof Report.Inventory
                             ? new Report.Unknown(ReportCodec.encode(what))
                             : what.report();
             return new Reported(
-                    id, new io.selvedge.model.Reported(what.at(), what.hlc(), kept), receivedAt);
+                    id,
+                    new io.selvedge.model.TimestampedReport(what.at(), what.hlc(), kept),
+                    receivedAt);
         }
 
         /** As this release understands it, whichever journaled it. */

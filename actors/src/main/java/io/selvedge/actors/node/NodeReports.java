@@ -7,9 +7,9 @@ import io.selvedge.actors.command.TunnelCommand;
 import io.selvedge.actors.command.TunnelId;
 import io.selvedge.actors.command.TunnelReport;
 import io.selvedge.actors.entity.CommandEnvelope;
-import io.selvedge.actors.entity.Portions;
+import io.selvedge.actors.entity.DecisionBuilder;
+import io.selvedge.actors.entity.MessageChunks;
 import io.selvedge.actors.entity.ReportId;
-import io.selvedge.actors.entity.Step;
 import io.selvedge.actors.node.NodeEvent.EpochOpened;
 import io.selvedge.actors.node.NodeEvent.Missed;
 import io.selvedge.actors.node.NodeEvent.Reported;
@@ -52,7 +52,7 @@ final class NodeReports {
 
     private NodeReports() {}
 
-    static void open(Step<NodeEvent, NodeState> step, Hello hello, Instant receivedAt) {
+    static void open(DecisionBuilder<NodeEvent, NodeState> step, Hello hello, Instant receivedAt) {
         var inbox = step.state().past().inbox();
         var next = inbox.open(hello);
         if (!next.equals(inbox)) {
@@ -60,7 +60,7 @@ final class NodeReports {
         }
     }
 
-    static void take(Step<NodeEvent, NodeState> step, Batch batch, Instant receivedAt) {
+    static void take(DecisionBuilder<NodeEvent, NodeState> step, Batch batch, Instant receivedAt) {
         var past = step.state().past();
         var taken = past.inbox().take(batch, UNTOLD_MAX - past.untold().size());
         var missing = taken.missing();
@@ -141,10 +141,10 @@ final class NodeReports {
                                         TunnelId.of(node, peer).toString(),
                                         new TunnelCommand.Hear(
                                                 peer,
-                                                Portions.first(
+                                                MessageChunks.first(
                                                         said.iterator(),
                                                         NodeReports::size,
-                                                        Portions.SIZE)))));
+                                                        MessageChunks.SIZE)))));
         return outgoing;
     }
 
@@ -176,8 +176,8 @@ final class NodeReports {
         var account = said.account();
         var cause = account.cause();
         return ACCOUNT_SIZE
-                + Portions.size(account.reporter().toString(), cause.rule())
-                + Portions.size(cause.records().toArray(String[]::new));
+                + MessageChunks.size(account.reporter().toString(), cause.rule())
+                + MessageChunks.size(cause.records().toArray(String[]::new));
     }
 
     /** A node may report what it likes, but its entity must not choke on it. */

@@ -8,7 +8,7 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.selvedge.actors.allocation.Allocation;
 import io.selvedge.actors.allocation.AllocationClaim;
 import io.selvedge.actors.command.NodeSpec;
-import io.selvedge.actors.entity.Mandate;
+import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.ReportId;
 import io.selvedge.actors.publication.PublicationState;
 import io.selvedge.report.Inbox;
@@ -39,7 +39,7 @@ public sealed interface NodeState {
     }
 
     /** Since it was declared. */
-    record Wanted(Mandate mandate, NodeSpec spec, Past past) implements NodeState {
+    record Wanted(IntentVersion mandate, NodeSpec spec, Past past) implements NodeState {
         @Override
         public NodeState with(Past next) {
             return new Wanted(mandate, spec, next);
@@ -47,7 +47,7 @@ public sealed interface NodeState {
     }
 
     /** Since it was wanted no more. */
-    record Removed(Mandate mandate, Past past) implements NodeState {
+    record Removed(IntentVersion mandate, Past past) implements NodeState {
         @Override
         public NodeState with(Past next) {
             return new Removed(mandate, next);

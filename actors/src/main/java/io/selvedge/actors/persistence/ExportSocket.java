@@ -65,7 +65,7 @@ final class ExportSocket {
         try (var connection = reads.getConnection()) {
             var out = new BufferedOutputStream(client, 1 << 16);
             var writer = new BackupWriter(out, head);
-            JournalRows.write(connection, Connector.Dialect.H2, writer);
+            JournalRows.write(connection, JournalDataSource.Dialect.H2, writer);
             writer.finish();
         } catch (IOException | SQLException failed) {
             LOG.atWarn().setCause(failed).log("a backup of the journal was not finished");

@@ -23,14 +23,14 @@ public final class Journal implements AutoCloseable {
     /** As many as the threads that run projections, see {@code journal.conf}. */
     private static final int READERS = 4;
 
-    private final Connector connector;
+    private final JournalDataSource connector;
     private final JournalLock seat;
     private final HikariDataSource reads;
     private final JournalMembers membership;
     private final @Nullable LineServer exports;
     private volatile boolean left;
 
-    private Journal(Connector connector, JournalLock seat, JournalClaim claim) {
+    private Journal(JournalDataSource connector, JournalLock seat, JournalModeCheck claim) {
         this.connector = connector;
         this.seat = seat;
         this.reads = pool(connector);
@@ -48,10 +48,10 @@ public final class Journal implements AutoCloseable {
      * @throws JournalException when this cannot be, saying which setting to correct or what else to
      *     do
      */
-    public static Journal open(JournalSettings settings, JournalClaim claim)
+    public static Journal open(JournalSettings settings, JournalModeCheck claim)
             throws JournalException {
         claim.check(settings);
-        var connector = Connector.of(settings);
+        var connector = JournalDataSource.of(settings);
         var connection = connector.connect();
         try {
             Schema.migrate(connector);
@@ -149,7 +149,7 @@ public final class Journal implements AutoCloseable {
         return connector.toString();
     }
 
-    private static HikariDataSource pool(Connector connector) {
+    private static HikariDataSource pool(JournalDataSource connector) {
         var config = new HikariConfig();
         config.setPoolName("reads");
         config.setDriverClassName(connector.dialect().driver);

@@ -24,11 +24,12 @@ final class JournalLock implements AutoCloseable {
     }
 
     /** Takes a place, on a connection that is the seat's from then on, also if this throws. */
-    static JournalLock take(Connector connector, Connection connection, JournalClaim claim)
+    static JournalLock take(
+            JournalDataSource connector, Connection connection, JournalModeCheck claim)
             throws JournalException {
         var seat = new JournalLock(connection);
         try {
-            if (connector.dialect() == Connector.Dialect.POSTGRESQL) {
+            if (connector.dialect() == JournalDataSource.Dialect.POSTGRESQL) {
                 seat.lock(connector, claim);
             }
             seat.requireFabric(connector, claim);
@@ -59,7 +60,7 @@ final class JournalLock implements AutoCloseable {
         }
     }
 
-    private void lock(Connector connector, JournalClaim claim)
+    private void lock(JournalDataSource connector, JournalModeCheck claim)
             throws SQLException, JournalException {
         try (var statement = connection.createStatement()) {
             // A node whose machine is gone is noticed within 20 s, not after PostgreSQL's two
@@ -79,7 +80,8 @@ final class JournalLock implements AutoCloseable {
         }
     }
 
-    private JournalException refused(Connector connector, JournalClaim claim) throws SQLException {
+    private JournalException refused(JournalDataSource connector, JournalModeCheck claim)
+            throws SQLException {
         var holders = new ArrayList<String>();
         var sql = "SELECT node FROM authority_seat WHERE alone = ? AND node <> ? ORDER BY node";
         try (var statement = connection.prepareStatement(sql)) {
@@ -103,7 +105,7 @@ final class JournalLock implements AutoCloseable {
                 true);
     }
 
-    private void requireFabric(Connector connector, JournalClaim claim)
+    private void requireFabric(JournalDataSource connector, JournalModeCheck claim)
             throws SQLException, JournalException {
         try (var statement =
                 connection.prepareStatement(
@@ -126,7 +128,7 @@ final class JournalLock implements AutoCloseable {
         }
     }
 
-    private void sign(JournalClaim claim) throws SQLException {
+    private void sign(JournalModeCheck claim) throws SQLException {
         try (var delete =
                 connection.prepareStatement("DELETE FROM authority_seat WHERE node = ?")) {
             delete.setString(1, claim.node());

@@ -24,12 +24,12 @@ public final class JournalMembers {
     private static final Logger LOG = LoggerFactory.getLogger(JournalMembers.class);
 
     private final DataSource database;
-    private final JournalClaim claim;
+    private final JournalModeCheck claim;
 
     /** Members could not tell while the database was away: they have some beats to do so. */
     private volatile long doubtedUntil = System.nanoTime();
 
-    JournalMembers(DataSource database, JournalClaim claim) {
+    JournalMembers(DataSource database, JournalModeCheck claim) {
         this.database = database;
         this.claim = claim;
     }

@@ -44,7 +44,7 @@ public final class JournalRows {
                 return;
             }
         }
-        var connector = Connector.of(settings);
+        var connector = JournalDataSource.of(settings);
         try (var connection = connector.connect()) {
             requireTables(connection, settings);
             var writer = new BackupWriter(out, head);
@@ -60,13 +60,14 @@ public final class JournalRows {
      *
      * @param claim of the one node that has the journal meanwhile
      */
-    public static long fill(JournalSettings settings, JournalClaim claim, Rows rows)
+    public static long fill(JournalSettings settings, JournalModeCheck claim, Rows rows)
             throws JournalException, IOException {
         try (var journal = Journal.open(settings, claim);
                 var connection = journal.reads().getConnection()) {
             connection.setAutoCommit(false);
             requireEmpty(connection, settings);
-            try (var store = new RowsToStore(connection, Connector.of(settings).dialect())) {
+            try (var store =
+                    new JournalImporter(connection, JournalDataSource.of(settings).dialect())) {
                 long put = store.put(rows);
                 connection.commit();
                 return put;
@@ -79,12 +80,12 @@ public final class JournalRows {
     }
 
     /** All rows as they are at one moment. */
-    static void write(Connection connection, Connector.Dialect dialect, BackupWriter writer)
+    static void write(Connection connection, JournalDataSource.Dialect dialect, BackupWriter writer)
             throws SQLException, IOException {
         connection.setAutoCommit(false);
         connection.setTransactionIsolation(dialect.snapshotIsolation);
         connection.setReadOnly(true);
-        var rows = new StoredRows(connection);
+        var rows = new JournalExporter(connection);
         try {
             for (var row = rows.next(); row != null; row = rows.next()) {
                 writer.write(row);

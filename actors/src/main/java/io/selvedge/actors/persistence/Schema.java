@@ -18,7 +18,7 @@ final class Schema {
     private Schema() {}
 
     /** Brings the tables to this version's; of several nodes that start at once, one does it. */
-    static void migrate(Connector connector) throws JournalException {
+    static void migrate(JournalDataSource connector) throws JournalException {
         try {
             Flyway.configure(Schema.class.getClassLoader())
                     .dataSource(connector.url(), connector.user(), connector.password())
@@ -36,7 +36,7 @@ final class Schema {
         }
     }
 
-    private static JournalException explain(Connector connector, FlywayException failed) {
+    private static JournalException explain(JournalDataSource connector, FlywayException failed) {
         for (Throwable cause = failed; cause != null; cause = cause.getCause()) {
             if (cause instanceof SQLException refused) {
                 return DatabaseFaults.explain(connector.settings(), refused);

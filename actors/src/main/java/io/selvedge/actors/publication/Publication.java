@@ -2,9 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.publication;
 
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.record.Signer;
-import io.selvedge.fabric.trust.Rosters;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Header;
 import io.selvedge.model.Payload;
@@ -14,6 +11,9 @@ import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.Signer;
+import io.selvedge.replication.trust.Rosters;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;

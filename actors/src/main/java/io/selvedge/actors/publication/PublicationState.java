@@ -3,16 +3,16 @@
 package io.selvedge.actors.publication;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
-import io.selvedge.actors.entity.Mandate;
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.record.Statement;
-import io.selvedge.fabric.trust.Rosters;
+import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Roster;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.Rosters;
 import java.util.Collection;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -39,7 +39,7 @@ public record PublicationState(
     }
 
     /** Whether who wants something knows all that was published, here or elsewhere. */
-    public boolean heeds(Mandate mandate) {
+    public boolean heeds(IntentVersion mandate) {
         return mandate.epoch() > found && mandate.epoch() >= epoch;
     }
 
@@ -82,7 +82,7 @@ public record PublicationState(
     public @Nullable Payload payload(RecordType type, Subject subject) {
         return Optional.ofNullable(record(type, subject))
                 .flatMap(SignedRecord::statement)
-                .map(Statement::payload)
+                .map(DecodedRecord::payload)
                 .orElse(null);
     }
 

@@ -5,7 +5,7 @@
  * io.selvedge.actors.publication.Publication} decides what is due, {@link
  * io.selvedge.actors.publication.PublicationState} is what has been published. A record is signed
  * once, its bytes are journaled and sent again for ever. Every slot is written by one entity, and
- * {@link io.selvedge.actors.publication.Writers} says by which. Knows no Akka, clock, I/O or
+ * {@link io.selvedge.actors.publication.SlotOwners} says by which. Knows no Akka, clock, I/O or
  * randomness.
  */
 @NullMarked

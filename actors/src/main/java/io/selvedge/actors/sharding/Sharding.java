@@ -12,10 +12,10 @@ import akka.cluster.sharding.typed.javadsl.Entity;
 import akka.cluster.sharding.typed.javadsl.EntityRef;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.selvedge.actors.journal.JournalModule;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalMembers;
-import io.selvedge.membership.Tenant;
+import io.selvedge.actors.serialization.JournalModule;
+import io.selvedge.membership.ClusterComponent;
 import io.selvedge.model.Bytes;
 import java.time.Duration;
 import java.util.List;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * by one node at a time; should two believe that it is theirs, the journal takes each number from
  * one of them and the other's entity ends. Thread-safe.
  */
-public final class Sharding implements Tenant {
+public final class Sharding implements ClusterComponent {
     /** An entity recovers and persists within seconds; this is for one that cannot. */
     private static final Duration STOP_WITHIN = Duration.ofSeconds(10);
 
@@ -57,7 +57,7 @@ public final class Sharding implements Tenant {
         return journal.settings()
                 .withFallback(
                         ConfigFactory.parseMap(
-                                Map.of(SealedSerializer.KEY, sealKey.hex()), "seal key"))
+                                Map.of(HmacSerializer.KEY, sealKey.hex()), "seal key"))
                 .withFallback(ConfigFactory.parseResources(Sharding.class, "sharding.conf"))
                 .withFallback(JournalModule.settings());
     }

@@ -8,8 +8,8 @@ import io.selvedge.actors.command.TunnelCommand;
 import io.selvedge.actors.command.TunnelReport;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.Decision;
+import io.selvedge.actors.entity.DecisionBuilder;
 import io.selvedge.actors.entity.Entity;
-import io.selvedge.actors.entity.Step;
 import io.selvedge.model.Report.Stage;
 
 /** A Tunnel, by its two ends: what each of them reported, each report once and in order. */
@@ -23,7 +23,7 @@ public final class TunnelEntity implements Entity<TunnelCommand, TunnelEvent, Tu
     public Decision<TunnelEvent> decide(TunnelState state, TunnelCommand command) {
         return switch (command) {
             case TunnelCommand.Hear(var peer, var said) -> {
-                var step = new Step<TunnelEvent, TunnelState>(state, this::evolve);
+                var step = new DecisionBuilder<TunnelEvent, TunnelState>(state, this::evolve);
                 for (var each : said) {
                     if (!step.state().hasHeard(each.account()) && exists(step.state(), each)) {
                         step.happen(

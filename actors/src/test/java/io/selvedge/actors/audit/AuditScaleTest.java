@@ -79,7 +79,7 @@ class AuditScaleTest {
     private void fill(Journal journal) throws SQLException {
         try (var connection = journal.reads().getConnection()) {
             connection.setAutoCommit(false);
-            var batch = new ArrayList<Happening>();
+            var batch = new ArrayList<AuditEvent>();
             for (int node = 0; node < NODES; node++) {
                 batch.add(past.declared(node, "n" + node, "site-" + node % 100, 0));
             }
@@ -93,18 +93,18 @@ class AuditScaleTest {
         }
     }
 
-    private static void commit(Connection connection, List<Happening> batch) throws SQLException {
+    private static void commit(Connection connection, List<AuditEvent> batch) throws SQLException {
         new JdbcRecorder(connection).record(batch);
         connection.commit();
         batch.clear();
     }
 
-    private Happening planned(int tunnel) {
+    private AuditEvent planned(int tunnel) {
         return past.told(one(tunnel), other(tunnel), Stage.PLANNED, 1);
     }
 
     /** One minute for a thousand events; now and then one of hours ago arrives. */
-    private Happening changed(int event) {
+    private AuditEvent changed(int event) {
         int tunnel = random.nextInt(random.nextInt(10) == 0 ? TUNNELS : TUNNELS / 10);
         var changes = List.of(Stage.RELAYED, Stage.ESTABLISHED, Stage.LOST);
         var change = changes.get(random.nextInt(changes.size()));

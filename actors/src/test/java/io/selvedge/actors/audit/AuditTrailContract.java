@@ -23,7 +23,7 @@ abstract class AuditTrailContract {
     abstract AuditTrail trail();
 
     /** In a transaction of its own. */
-    abstract void record(List<Happening> happenings) throws Exception;
+    abstract void record(List<AuditEvent> happenings) throws Exception;
 
     @Test
     void historyIsInTheOrderInWhichItHappened() throws Exception {
@@ -76,7 +76,7 @@ abstract class AuditTrailContract {
         record(happenings);
         for (var name : List.of("edge1", "edge3", "edge2|edge1", "line")) {
             assertThat(happenings)
-                    .extracting(Happening::entry)
+                    .extracting(AuditEvent::entry)
                     .containsAll(entries(Query.of(null, name)));
         }
     }
@@ -254,7 +254,7 @@ abstract class AuditTrailContract {
             var random = new Random(seed);
             var made = new Past();
             int offset = (int) seed * 10;
-            var happenings = new ArrayList<Happening>();
+            var happenings = new ArrayList<AuditEvent>();
             for (int node = 0; node < 3; node++) {
                 happenings.add(made.declared(offset + node, "n" + offset + "-" + node, "", 0));
             }

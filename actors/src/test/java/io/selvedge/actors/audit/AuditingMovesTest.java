@@ -12,11 +12,11 @@ import akka.cluster.MemberStatus;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.actors.journal.EventExamples;
-import io.selvedge.actors.journal.JournalModule;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.TestJournals;
+import io.selvedge.actors.serialization.EventExamples;
+import io.selvedge.actors.serialization.JournalModule;
 import io.selvedge.postgres.PostgresServer;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -61,8 +61,8 @@ class AuditingMovesTest {
             seed.join(seed.selfAddress());
             Cluster.get(other.system()).join(seed.selfAddress());
             await().atMost(PATIENCE).until(() -> ups(one) == 2 && ups(other) == 2);
-            new Auditing(first).moveIn(Adapter.toClassic(one.system()));
-            new Auditing(second).moveIn(Adapter.toClassic(other.system()));
+            new AuditProjections(first).moveIn(Adapter.toClassic(one.system()));
+            new AuditProjections(second).moveIn(Adapter.toClassic(other.system()));
             long events = write(one);
             await().atMost(PATIENCE).until(() -> told(first) == events);
 
@@ -80,7 +80,7 @@ class AuditingMovesTest {
         return ActorTestKit.create(
                 "cloud",
                 ConfigFactory.parseString(SETTINGS)
-                        .withFallback(new Auditing(journal).settings())
+                        .withFallback(new AuditProjections(journal).settings())
                         .withFallback(journal.settings())
                         .withFallback(JournalModule.settings())
                         .withFallback(ConfigFactory.load())

@@ -7,7 +7,7 @@ import io.selvedge.actors.persistence.TestJournals;
 import java.nio.file.Path;
 import java.sql.SQLException;
 
-class H2AuditingTest extends AuditingContract {
+class H2AuditingTest extends AuditProjectionsContract {
     @Override
     JournalSettings settings(Path folder) {
         return TestJournals.file(folder);

@@ -29,7 +29,7 @@ class HistoryOrderProperties {
     void nothingCarriesWhatWasGivenUp(@ForAll long seed) {
         var random = new Random(seed);
         var past = new Past();
-        var told = new ArrayList<Happening>();
+        var told = new ArrayList<AuditEvent>();
         for (int end = 1; end <= 2; end++) {
             double clock = 4 * SECOND * random.nextDouble();
             for (int life = 0; life < LIVES; life++) {
@@ -62,7 +62,7 @@ class HistoryOrderProperties {
 
     /** A minute of a tunnel as one end sees it, every look up to two seconds late. */
     private static void tell(
-            Past past, List<Happening> told, int end, int life, double clock, Random random) {
+            Past past, List<AuditEvent> told, int end, int life, double clock, Random random) {
         double begin = life + clock;
         var rule = "life " + life;
         told.add(past.told(end, 3 - end, Stage.PLANNED, rule, begin + late(random)));
@@ -87,12 +87,12 @@ class HistoryOrderProperties {
     }
 
     /** They arrive in any order, and are journaled as they arrive. */
-    private static List<Happening> numbered(List<Happening> told) {
-        var numbered = new ArrayList<Happening>();
+    private static List<AuditEvent> numbered(List<AuditEvent> told) {
+        var numbered = new ArrayList<AuditEvent>();
         for (var each : told) {
             var entry = each.entry();
             numbered.add(
-                    new Happening(
+                    new AuditEvent(
                             new HistoryEntry(
                                     entry.entity(),
                                     numbered.size() + 1,

@@ -35,7 +35,7 @@ abstract class JdbcAuditTrailContract extends AuditTrailContract {
     }
 
     @Override
-    void record(List<Happening> happenings) throws Exception {
+    void record(List<AuditEvent> happenings) throws Exception {
         try (var connection = journal.reads().getConnection()) {
             connection.setAutoCommit(false);
             new JdbcRecorder(connection).record(happenings);

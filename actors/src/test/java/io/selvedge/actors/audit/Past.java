@@ -7,7 +7,7 @@ import io.selvedge.actors.command.ReportOrigin;
 import io.selvedge.actors.command.TunnelId;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.actors.entity.Mandate;
+import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.ReportId;
 import io.selvedge.actors.named.NamedEvent;
 import io.selvedge.actors.node.NodeEvent;
@@ -32,7 +32,7 @@ import java.util.stream.Stream;
  */
 final class Past {
     static final Instant START = Instant.parse("2026-11-22T10:00:00Z");
-    private static final Mandate MANDATE = new Mandate(1, 7);
+    private static final IntentVersion MANDATE = new IntentVersion(1, 7);
 
     private final Map<EntityId, Long> numbers = new HashMap<>();
     private long reports;
@@ -53,7 +53,7 @@ final class Past {
         return new EntityId(EntityKind.TUNNEL, TunnelId.of(node(one), node(other)).toString());
     }
 
-    Happening declared(int node, String name, String site, double minute) {
+    AuditEvent declared(int node, String name, String site, double minute) {
         var intent =
                 new NodeIntent(
                         name,
@@ -68,11 +68,11 @@ final class Past {
         return happen(id(node), new NodeEvent.Declared(MANDATE, spec), minute);
     }
 
-    Happening removed(int node, double minute) {
+    AuditEvent removed(int node, double minute) {
         return happen(id(node), new NodeEvent.Removed(MANDATE, null), minute);
     }
 
-    Happening community(String name, double minute, int... members) {
+    AuditEvent community(String name, double minute, int... members) {
         var subjects = new TreeSet<Subject>();
         for (int member : members) {
             subjects.add(node(member));
@@ -84,16 +84,16 @@ final class Past {
     }
 
     /** What one end of a tunnel tells, an hour later than it was. */
-    Happening told(int reporter, int peer, Stage stage, double minute) {
+    AuditEvent told(int reporter, int peer, Stage stage, double minute) {
         return told(reporter, peer, stage, "a rule", minute);
     }
 
     /** The same, of what a node's process found when it started. */
-    Happening found(int reporter, int peer, Stage stage, double minute) {
+    AuditEvent found(int reporter, int peer, Stage stage, double minute) {
         return told(reporter, peer, stage, Cause.found("a rule"), minute);
     }
 
-    Happening told(int reporter, int peer, Stage stage, String rule, double minute) {
+    AuditEvent told(int reporter, int peer, Stage stage, String rule, double minute) {
         var account =
                 new ReportOrigin(
                         node(reporter),
@@ -118,18 +118,18 @@ final class Past {
     }
 
     /** What the authority notes of a node's reports. */
-    Happening noted(int node, double minute) {
+    AuditEvent noted(int node, double minute) {
         var upTo = new ReportId(1, ++reports);
         return happen(id(node), new NodeEvent.Told(node(node + 1), upTo), minute);
     }
 
-    private Happening happen(EntityId entity, Object event, double writtenAt) {
+    private AuditEvent happen(EntityId entity, Object event, double writtenAt) {
         long sequence = numbers.merge(entity, 1L, Long::sum);
-        return EventReading.read(entity, sequence, event, minute(writtenAt), "{}");
+        return EventMapper.read(entity, sequence, event, minute(writtenAt), "{}");
     }
 
     /** An hour of a small fabric: a node comes late, a tunnel falls, a node goes. */
-    List<Happening> hour() {
+    List<AuditEvent> hour() {
         return Stream.of(
                         declared(1, "edge1", "plant-a", 0),
                         declared(2, "edge2", "plant-b", 0),

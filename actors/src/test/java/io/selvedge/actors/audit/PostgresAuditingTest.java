@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 @Tag("postgres")
-class PostgresAuditingTest extends AuditingContract {
+class PostgresAuditingTest extends AuditProjectionsContract {
     @RegisterExtension static final PostgresServer POSTGRES = new PostgresServer();
 
     private Database database;

@@ -8,14 +8,14 @@ import io.selvedge.actors.authority.AuthorityEvent.AddressAllocated;
 import io.selvedge.actors.authority.AuthorityEvent.NodeNamed;
 import io.selvedge.actors.authority.AuthorityEvent.Published;
 import io.selvedge.actors.authority.AuthorityState.Founded;
-import io.selvedge.fabric.record.Statement;
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Header;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.Slot;
 import io.selvedge.model.Version;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -107,7 +107,7 @@ class AuthorityProperties {
         var events = new ArrayList<>(history(random));
         var state = fold(new AuthorityState.Unborn(), events);
         events.addAll(Authority.decide(state, wish, random).events());
-        var held = new TreeMap<Slot, Statement>();
+        var held = new TreeMap<Slot, DecodedRecord>();
         for (var event : events) {
             if (event instanceof Published said && !(said.payload() instanceof Revocation)) {
                 var statement = statement(said);
@@ -126,8 +126,8 @@ class AuthorityProperties {
         assertThat(view.settings()).isNotNull();
     }
 
-    private static Statement statement(Published said) {
-        return new Statement(
+    private static DecodedRecord statement(Published said) {
+        return new DecodedRecord(
                 new Header(
                         said.payload().type(),
                         said.subject(),

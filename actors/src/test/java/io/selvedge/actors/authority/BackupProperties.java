@@ -14,12 +14,9 @@ import io.selvedge.actors.authority.MemoryAuthority.Journaled;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.fabric.FabricEvent;
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.record.Statement;
-import io.selvedge.fabric.trust.View;
+import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.Header;
-import io.selvedge.model.Limits;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
@@ -28,6 +25,9 @@ import io.selvedge.model.RecordKey;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -151,8 +151,8 @@ class BackupProperties {
     void anAuthorityWithANewKeySaysTheSame(@ForAll long seed) {
         var random = new Random(seed);
         var life = new Life(random);
-        var old = new TrustBundle.Authority(AUTHORITY, new Limits.Everything());
-        var next = new TrustBundle.Authority(NEXT, new Limits.Everything());
+        var old = new TrustBundle.Authority(AUTHORITY, new AuthorityConstraints.Everything());
+        var next = new TrustBundle.Authority(NEXT, new AuthorityConstraints.Everything());
         var first = root(1, new TrustBundle(List.of(old)));
         var before = view(life.held(), first);
 
@@ -288,21 +288,21 @@ class BackupProperties {
         return View.of(Rehearsal.statements(List.copyOf(newest(List.copyOf(records)))), AUTHORITY);
     }
 
-    private static View view(List<SignedRecord> records, Statement... trust) {
+    private static View view(List<SignedRecord> records, DecodedRecord... trust) {
         var said = new ArrayList<>(Rehearsal.statements(List.copyOf(newest(records))));
         said.addAll(List.of(trust));
         return View.of(said, ROOT);
     }
 
-    private static List<SignedRecord> withTrust(List<SignedRecord> held, Statement trust) {
+    private static List<SignedRecord> withTrust(List<SignedRecord> held, DecodedRecord trust) {
         var all = new ArrayList<>(held);
         all.add(new CheapSigner(ROOT).sign(trust.header(), trust.payload()));
         return all;
     }
 
-    private static Statement root(long number, io.selvedge.model.Payload says) {
+    private static DecodedRecord root(long number, io.selvedge.model.Payload says) {
         var subject = new Subject("beijing", "root");
-        return new Statement(
+        return new DecodedRecord(
                 new Header(says.type(), subject, ROOT, new Scope.Fabric(), new Version(1, number)),
                 says);
     }

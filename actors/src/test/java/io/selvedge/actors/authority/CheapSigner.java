@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.authority;
 
-import io.selvedge.fabric.record.Sha256;
-import io.selvedge.fabric.record.Signer;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordKey;
+import io.selvedge.replication.record.Sha256;
+import io.selvedge.replication.record.Signer;
 
 /** Signs fast, always the same, and nothing that anybody should believe. */
 public record CheapSigner(RecordKey key) implements Signer {

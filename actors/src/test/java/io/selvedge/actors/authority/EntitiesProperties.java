@@ -13,14 +13,14 @@ import io.selvedge.actors.authority.Authority.Wish;
 import io.selvedge.actors.authority.MemoryAuthority.Faults;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.fabric.FabricEvent;
-import io.selvedge.actors.publication.Writers;
-import io.selvedge.fabric.record.Statement;
+import io.selvedge.actors.publication.SlotOwners;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Header;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.Slot;
 import io.selvedge.model.Version;
+import io.selvedge.replication.record.DecodedRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -143,7 +143,7 @@ class EntitiesProperties {
         var before = Meaning.of(Rehearsal.statements(held), AUTHORITY);
 
         rehearsal.restore(Map.of());
-        rehearsal.find(new Writers("beijing"), newest(held), faults(random));
+        rehearsal.find(new SlotOwners("beijing"), newest(held), faults(random));
         rehearsal.fulfil(wish, faults(random));
 
         var all = new ArrayList<>(held);
@@ -167,7 +167,7 @@ class EntitiesProperties {
         var held = Rehearsal.records(rehearsal.authority.journals());
 
         rehearsal.restore(Map.of());
-        rehearsal.find(new Writers("beijing"), newest(held), faults(random));
+        rehearsal.find(new SlotOwners("beijing"), newest(held), faults(random));
         rehearsal.fulfil(wish, faults(random));
 
         var all = new ArrayList<>(held);
@@ -202,7 +202,7 @@ class EntitiesProperties {
 
     /** The authority that decides alone. */
     private static final class Alone {
-        private final List<Statement> said = new ArrayList<>();
+        private final List<DecodedRecord> said = new ArrayList<>();
         private AuthorityState state = new AuthorityState.Unborn();
 
         void fulfil(Wish wish, Random random) {
@@ -217,7 +217,7 @@ class EntitiesProperties {
                                     it.scope(),
                                     it.version(),
                                     it.publication());
-                    said.add(new Statement(header, it.payload()));
+                    said.add(new DecodedRecord(header, it.payload()));
                 }
             }
         }

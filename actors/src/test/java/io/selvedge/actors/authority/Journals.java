@@ -14,9 +14,9 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Report.Way;
-import io.selvedge.model.Reported;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
+import io.selvedge.model.TimestampedReport;
 import io.selvedge.wire.ReportMessage.Batch;
 import io.selvedge.wire.ReportMessage.Hello;
 import java.time.Instant;
@@ -52,10 +52,10 @@ public final class Journals {
 
     /** So many reports of the first epoch, of a tunnel from the second node to the fourth. */
     static Batch relayed(long first, int many) {
-        var reports = new ArrayList<Reported>();
+        var reports = new ArrayList<TimestampedReport>();
         for (long number = first; number < first + many; number++) {
             reports.add(
-                    new Reported(
+                    new TimestampedReport(
                             Instant.parse("2026-11-22T10:15:30Z"),
                             new Hlc(number, 0),
                             new Report.Tunnel(

@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.authority;
 
-import io.selvedge.fabric.record.Statement;
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.Slot;
 import io.selvedge.model.Subject;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.trust.View;
 import java.util.Collection;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -23,8 +23,8 @@ record Meaning(
         SortedMap<String, String> grants,
         SortedMap<String, String> communities,
         TreeSet<RecordKey> revoked) {
-    static Meaning of(Collection<Statement> all, RecordKey authority) {
-        var held = new TreeMap<Slot, Statement>();
+    static Meaning of(Collection<DecodedRecord> all, RecordKey authority) {
+        var held = new TreeMap<Slot, DecodedRecord>();
         var revoked = new TreeSet<RecordKey>();
         for (var statement : all) {
             held.merge(statement.header().slot(), statement, Meaning::newer);
@@ -62,7 +62,7 @@ record Meaning(
                 revoked);
     }
 
-    private static Statement newer(Statement one, Statement other) {
+    private static DecodedRecord newer(DecodedRecord one, DecodedRecord other) {
         return one.header().version().compareTo(other.header().version()) > 0 ? one : other;
     }
 

@@ -4,7 +4,6 @@ package io.selvedge.actors.authority;
 
 import io.selvedge.actors.authority.AuthorityEvent.Published;
 import io.selvedge.actors.authority.AuthorityState.Spot;
-import io.selvedge.fabric.trust.Rosters;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Revocation;
@@ -12,6 +11,7 @@ import io.selvedge.model.Payload.Roster;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
+import io.selvedge.replication.trust.Rosters;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

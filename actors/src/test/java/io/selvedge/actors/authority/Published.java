@@ -4,13 +4,13 @@ package io.selvedge.actors.authority;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.record.Statement;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Roster;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Slot;
 import io.selvedge.model.Version;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.record.SignedRecord;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -72,7 +72,7 @@ public final class Published {
         });
         return newest.stream()
                 .filter(said -> listed.contains(said.header().scope()))
-                .map(Statement::payload)
+                .map(DecodedRecord::payload)
                 .filter(NodeGrant.class::isInstance)
                 .map(NodeGrant.class::cast)
                 .toList();
@@ -80,7 +80,7 @@ public final class Published {
 
     static List<NodeGrant> grants(List<SignedRecord> records) {
         return Rehearsal.statements(records).stream()
-                .map(Statement::payload)
+                .map(DecodedRecord::payload)
                 .filter(NodeGrant.class::isInstance)
                 .map(NodeGrant.class::cast)
                 .toList();

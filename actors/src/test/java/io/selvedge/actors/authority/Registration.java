@@ -2,16 +2,17 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.authority;
 
-import io.selvedge.fabric.record.Possession;
-import io.selvedge.fabric.record.RecordVerifier;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.RecordKey;
+import io.selvedge.replication.record.ProofOfPossession;
+import io.selvedge.replication.record.RecordVerifier;
 
 /**
  * The public keys that a node was registered with.
  *
- * @param possession what the node's {@link Possession} says to the authority; empty without one
+ * @param possession what the node's {@link ProofOfPossession} says to the authority; empty without
+ *     one
  */
 public record Registration(RecordKey recordKey, IkeKey ikeKey, Bytes possession) {
     public Registration(RecordKey recordKey, IkeKey ikeKey) {
@@ -21,6 +22,7 @@ public record Registration(RecordKey recordKey, IkeKey ikeKey, Bytes possession)
     /** Whether it claims no possession, or proves it to this authority. */
     boolean isHonest(RecordKey authority) {
         return possession.size() == 0
-                || Possession.holds(authority, recordKey, ikeKey, possession, new RecordVerifier());
+                || ProofOfPossession.holds(
+                        authority, recordKey, ikeKey, possession, new RecordVerifier());
     }
 }

@@ -8,16 +8,16 @@ import io.selvedge.actors.authority.MemoryAuthority.Faults;
 import io.selvedge.actors.authority.MemoryAuthority.Journaled;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
-import io.selvedge.actors.entity.Portions;
-import io.selvedge.actors.fabric.Directory;
+import io.selvedge.actors.entity.MessageChunks;
 import io.selvedge.actors.fabric.FabricEvent;
+import io.selvedge.actors.fabric.NodeDirectory;
 import io.selvedge.actors.named.NamedEvent;
 import io.selvedge.actors.node.NodeEvent;
-import io.selvedge.actors.publication.Writers;
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.record.Signer;
-import io.selvedge.fabric.record.Statement;
+import io.selvedge.actors.publication.SlotOwners;
 import io.selvedge.model.Bytes;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.Signer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -81,7 +81,7 @@ final class Rehearsal {
     /**
      * Reads the fabric's records back, before anything is wanted, until all took what is theirs.
      */
-    void find(Writers writers, Collection<SignedRecord> held, Faults faults) {
+    void find(SlotOwners writers, Collection<SignedRecord> held, Faults faults) {
         for (var now : List.of(faults, Faults.NONE, Faults.NONE)) {
             authority.suffer(now);
             IntentRouter.found(writers, held).forEach(authority::send);
@@ -103,13 +103,13 @@ final class Rehearsal {
                 wish.intent(),
                 keys,
                 new TreeSet<>(),
-                random.nextBoolean() ? Portions.SIZE : 1 + random.nextInt(200));
+                random.nextBoolean() ? MessageChunks.SIZE : 1 + random.nextInt(200));
     }
 
     private void pass(IntentRouter router, Wish wish) {
         var chance = new byte[32];
         random.nextBytes(chance);
-        var known = authority.directory().orElse(Directory.UNBORN);
+        var known = authority.directory().orElse(NodeDirectory.UNBORN);
         router.intend(known, wish.localRoutes(), Bytes.of(chance)).outgoing().forEach(this::send);
         authority.settle();
         authority
@@ -146,7 +146,7 @@ final class Rehearsal {
         return published(journals).values().stream().flatMap(List::stream).toList();
     }
 
-    static List<Statement> statements(List<SignedRecord> records) {
+    static List<DecodedRecord> statements(List<SignedRecord> records) {
         return records.stream().map(record -> record.statement().orElseThrow()).toList();
     }
 

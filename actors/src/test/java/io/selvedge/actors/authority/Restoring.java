@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.actors.authority.Authority.Wish;
 import io.selvedge.actors.authority.MemoryAuthority.Faults;
 import io.selvedge.actors.authority.MemoryAuthority.Journaled;
-import io.selvedge.actors.fabric.Directory;
-import io.selvedge.fabric.record.SignedRecord;
+import io.selvedge.actors.fabric.NodeDirectory;
+import io.selvedge.replication.record.SignedRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -51,6 +51,6 @@ public final class Restoring {
     }
 
     private long epoch() {
-        return rehearsal.authority.directory().map(Directory::mandate).orElseThrow().epoch();
+        return rehearsal.authority.directory().map(NodeDirectory::mandate).orElseThrow().epoch();
     }
 }

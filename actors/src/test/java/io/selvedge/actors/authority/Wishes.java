@@ -3,7 +3,6 @@
 package io.selvedge.actors.authority;
 
 import io.selvedge.actors.authority.Authority.Wish;
-import io.selvedge.fabric.record.RecordSigner;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IkeKey;
@@ -14,6 +13,7 @@ import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.Role;
+import io.selvedge.replication.record.RecordSigner;
 import java.security.GeneralSecurityException;
 import java.security.KeyPairGenerator;
 import java.security.interfaces.EdECPublicKey;

@@ -14,13 +14,13 @@ import io.selvedge.actors.command.FabricCommand.Allocate;
 import io.selvedge.actors.command.FabricCommand.Intend;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.entity.Decision;
-import io.selvedge.actors.entity.Mandate;
-import io.selvedge.fabric.record.Statement;
+import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.PodPool;
 import io.selvedge.model.Payload.FabricSettings;
+import io.selvedge.replication.record.DecodedRecord;
 import java.time.Duration;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 
 class FabricEntityTest {
     private static final int MANY = 10_000;
-    private static final Mandate MANDATE = new Mandate(1, 1);
+    private static final IntentVersion MANDATE = new IntentVersion(1, 1);
 
     private final FabricEntity entity =
             new FabricEntity(new CheapSigner(Wishes.keys(99, 0).recordKey()));
@@ -66,7 +66,7 @@ class FabricEntityTest {
         assertThat(
                         entity.standing(state).stream()
                                 .flatMap(record -> record.statement().stream())
-                                .map(Statement::payload)
+                                .map(DecodedRecord::payload)
                                 .filter(FabricSettings.class::isInstance))
                 .singleElement()
                 .extracting(settings -> ((FabricSettings) settings).lanKey())

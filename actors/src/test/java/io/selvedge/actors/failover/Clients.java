@@ -3,17 +3,17 @@
 package io.selvedge.actors.failover;
 
 import io.selvedge.actors.authority.Wishes;
+import io.selvedge.actors.behavior.Entities;
+import io.selvedge.actors.behavior.EntityMessage.Outcome;
+import io.selvedge.actors.behavior.FedFabrics;
+import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
-import io.selvedge.actors.entity.Mandate;
+import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.Query;
 import io.selvedge.actors.entity.QueryResult;
 import io.selvedge.actors.named.NamedCommand;
 import io.selvedge.actors.persistence.EntityNames;
-import io.selvedge.actors.shell.Entities;
-import io.selvedge.actors.shell.EntityMessage.Outcome;
-import io.selvedge.actors.shell.FedFabrics;
-import io.selvedge.actors.shell.Feed;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Subject;
 import java.time.Duration;
@@ -93,7 +93,7 @@ final class Clients {
         @Override
         public void run() {
             var wanted = new Community(community, members(revision));
-            var mandate = new Mandate(1, revision);
+            var mandate = new IntentVersion(1, revision);
             var envelope =
                     new CommandEnvelope(community, new NamedCommand.Declare(mandate, wanted));
             try {
@@ -122,14 +122,15 @@ final class Clients {
     /** Wants another fabric each time, against the clients of other nodes. */
     private final class Feeding implements Runnable {
         private final Random random = new Random();
-        private final Feed feed = new Feed(new Heard(), CloudMain.FABRIC, random);
+        private final IntentReconciler feed =
+                new IntentReconciler(new Heard(), CloudMain.FABRIC, random);
 
         @Override
         public void run() {
             var wishes = Wishes.draw(random).community(name, random.nextInt(6), random.nextInt(6));
             try {
                 var _ = feed.fulfil(FedFabrics.wish(wishes));
-            } catch (Feed.Unanswered again) {
+            } catch (IntentReconciler.Unanswered again) {
                 // The next wish asks all of them, too.
             } catch (InterruptedException ended) {
                 Thread.currentThread().interrupt();

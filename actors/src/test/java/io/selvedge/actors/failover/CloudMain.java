@@ -3,16 +3,16 @@
 package io.selvedge.actors.failover;
 
 import io.selvedge.actors.authority.EntityCores;
+import io.selvedge.actors.behavior.ShardedEntities;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalException;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.actors.sharding.CloudNode;
 import io.selvedge.actors.sharding.Place;
-import io.selvedge.actors.shell.ShardedEntities;
-import io.selvedge.fabric.record.RecordSigner;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.IpAddress;
 import io.selvedge.pki.RecordKeys;
+import io.selvedge.replication.record.RecordSigner;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

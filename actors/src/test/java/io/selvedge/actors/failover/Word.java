@@ -6,8 +6,8 @@ import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import io.selvedge.fabric.record.Sha256;
-import io.selvedge.fabric.record.SignedRecord;
+import io.selvedge.replication.record.Sha256;
+import io.selvedge.replication.record.SignedRecord;
 import java.util.Optional;
 import java.util.SortedSet;
 

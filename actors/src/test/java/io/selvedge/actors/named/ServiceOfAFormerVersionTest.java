@@ -7,14 +7,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.actors.authority.CheapSigner;
 import io.selvedge.actors.authority.Wishes;
 import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.actors.entity.Mandate;
+import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.publication.Publication;
-import io.selvedge.fabric.record.Signer;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Scope;
 import io.selvedge.model.ServiceParts;
 import io.selvedge.model.ServiceSpec;
+import io.selvedge.replication.record.Signer;
 import java.util.List;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 /** Journals have services that were published in a scope of their own, which no edge keeps. */
 class ServiceOfAFormerVersionTest {
     private static final String TILL = "shop/till";
-    private static final Mandate MANDATE = new Mandate(1, 1);
+    private static final IntentVersion MANDATE = new IntentVersion(1, 1);
     private static final ServiceSpec SPEC =
             ServiceSpec.gone("shop", "till")
                     .reachedBy(List.of(IpAddress.parse("10.96.0.5")), new TreeSet<>());
@@ -46,7 +46,7 @@ class ServiceOfAFormerVersionTest {
         assertThat(entity.decide(state, new NamedCommand.Declare(MANDATE, SPEC)).events())
                 .isEmpty();
 
-        state = after(state, new NamedCommand.Remove(EntityKind.SERVICE, new Mandate(1, 2)));
+        state = after(state, new NamedCommand.Remove(EntityKind.SERVICE, new IntentVersion(1, 2)));
         assertThat(shelved(state)).containsExactly(ServiceSpec.gone("shop", "till"));
     }
 

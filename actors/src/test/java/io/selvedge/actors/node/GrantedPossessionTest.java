@@ -9,16 +9,16 @@ import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.Wishes;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.command.NodeSpec;
-import io.selvedge.actors.entity.Mandate;
-import io.selvedge.fabric.record.Possession;
-import io.selvedge.fabric.record.RecordSigner;
-import io.selvedge.fabric.record.Statement;
+import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.Subject;
 import io.selvedge.pki.IkeKeys;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.record.ProofOfPossession;
+import io.selvedge.replication.record.RecordSigner;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,7 +55,7 @@ class GrantedPossessionTest {
     private static NodeKeys keys(RecordKey provenTo) {
         var ike = IkeKeys.generate(new SecureRandom());
         var node = Wishes.signer();
-        var proof = Possession.prove(node, ike.ikeKey(), ike.privateKey(), provenTo);
+        var proof = ProofOfPossession.prove(node, ike.ikeKey(), ike.privateKey(), provenTo);
         return new NodeKeys(node.key(), ike.ikeKey(), proof);
     }
 
@@ -63,12 +63,16 @@ class GrantedPossessionTest {
         var entity = new NodeEntity(NODE, authority);
         var intent = Objects.requireNonNull(Wishes.of(0, 1).wish().intent().nodes().get("node1"));
         var spec = new NodeSpec(intent, 1, keys, new TreeSet<>(), new TreeSet<>());
-        var state = take(entity, entity.empty(), new NodeCommand.Declare(new Mandate(1, 1), spec));
+        var state =
+                take(
+                        entity,
+                        entity.empty(),
+                        new NodeCommand.Declare(new IntentVersion(1, 1), spec));
         var claim = Objects.requireNonNull(NodeClaims.claim(state));
         var given = new Allocation(IpAddress.parse("100.64.0.10"), intent.podCidrs());
         state = take(entity, state, new NodeCommand.Grant(claim, given));
         return entity.standing(state).stream()
-                .map(record -> record.statement().map(Statement::payload).orElseThrow())
+                .map(record -> record.statement().map(DecodedRecord::payload).orElseThrow())
                 .filter(NodeGrant.class::isInstance)
                 .map(NodeGrant.class::cast)
                 .findFirst()

@@ -203,15 +203,15 @@ class NodeReportsTest {
     }
 
     private static Batch batch(long base, long first, Report... reports) {
-        var all = new ArrayList<io.selvedge.model.Reported>();
+        var all = new ArrayList<io.selvedge.model.TimestampedReport>();
         for (int i = 0; i < reports.length; i++) {
             all.add(reported(first + i, reports[i]));
         }
         return new Batch(1, base, first, all);
     }
 
-    private static io.selvedge.model.Reported reported(long number, Report report) {
-        return new io.selvedge.model.Reported(AT, new Hlc(number, 0), report);
+    private static io.selvedge.model.TimestampedReport reported(long number, Report report) {
+        return new io.selvedge.model.TimestampedReport(AT, new Hlc(number, 0), report);
     }
 
     private static Report tunnel(Subject peer) {

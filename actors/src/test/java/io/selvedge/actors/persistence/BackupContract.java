@@ -15,8 +15,8 @@ import io.selvedge.actors.backup.BackupReader;
 import io.selvedge.actors.backup.Row;
 import io.selvedge.actors.backup.Rows;
 import io.selvedge.actors.fabric.FabricEvent;
-import io.selvedge.actors.journal.EventRows;
-import io.selvedge.actors.journal.NewEpoch;
+import io.selvedge.actors.serialization.EventRows;
+import io.selvedge.actors.serialization.NewEpoch;
 import io.selvedge.model.Bytes;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -213,7 +213,7 @@ abstract class BackupContract {
         return Bytes.of(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    private static JournalClaim claim(String node) {
+    private static JournalModeCheck claim(String node) {
         return TestJournals.alone(node);
     }
 

@@ -42,7 +42,7 @@ class H2JournalTest extends JournalContract {
     void aFileThatH2HasClosedIsTold(@TempDir Path folder) throws Exception {
         var journal = open(folder);
         try (journal;
-                var connection = Connector.of(settings(folder)).connect()) {
+                var connection = JournalDataSource.of(settings(folder)).connect()) {
             assertThat(journal.closedFile()).isNull();
             connection.createStatement().execute("SHUTDOWN IMMEDIATELY");
             assertThat(journal.closedFile()).startsWith(folder);

@@ -88,7 +88,7 @@ class JournalTest {
         Journal.open(settings, alone("c1")).close();
         assertRefused(
                 settings,
-                new JournalClaim("fabric-2", "c1", new TreeSet<>(Set.of("c1"))),
+                new JournalModeCheck("fabric-2", "c1", new TreeSet<>(Set.of("c1"))),
                 "belongs to the fabric 'fabric-1', not to 'fabric-2'");
     }
 
@@ -168,7 +168,7 @@ class JournalTest {
     }
 
     private static void assertRefused(
-            JournalSettings settings, JournalClaim claim, String... says) {
+            JournalSettings settings, JournalModeCheck claim, String... says) {
         assertThatThrownBy(() -> Journal.open(settings, claim).close())
                 .isInstanceOf(JournalException.class)
                 .message()

@@ -4,16 +4,16 @@ package io.selvedge.actors.persistence;
 
 import io.selvedge.actors.authority.EntityCores;
 import io.selvedge.actors.authority.Wishes;
+import io.selvedge.actors.behavior.LocalEntities;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.entity.CommandEnvelope;
-import io.selvedge.actors.shell.LocalEntities;
 import io.selvedge.model.Cause;
 import io.selvedge.model.Hlc;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Report.Way;
-import io.selvedge.model.Reported;
 import io.selvedge.model.Subject;
+import io.selvedge.model.TimestampedReport;
 import io.selvedge.report.Receipt;
 import io.selvedge.wire.ReportMessage.Batch;
 import io.selvedge.wire.ReportMessage.Hello;
@@ -100,11 +100,11 @@ final class ReportRate {
 
     private static Batch batch(Subject node, long first, int tunnelEvery) {
         var cause = Cause.of("relay at once", List.of("Community beijing/community:line@1.3"));
-        var reports = new ArrayList<Reported>();
+        var reports = new ArrayList<TimestampedReport>();
         for (int i = 0; i < BATCH; i++) {
             var peer = new Subject(node.cluster(), node.uid() + "-peer" + i % PEERS);
             reports.add(
-                    new Reported(
+                    new TimestampedReport(
                             Instant.now(),
                             new Hlc(first + i, 0),
                             i % tunnelEvery == 1

@@ -24,11 +24,11 @@ public final class TestJournals {
         return JournalSettings.parse(database.url(), password.toString(), folder);
     }
 
-    public static JournalClaim alone(String node) {
+    public static JournalModeCheck alone(String node) {
         return of(node, Set.of(node));
     }
 
-    public static JournalClaim of(String node, Set<String> cloudNodes) {
-        return new JournalClaim("fabric-1", node, new TreeSet<>(cloudNodes));
+    public static JournalModeCheck of(String node, Set<String> cloudNodes) {
+        return new JournalModeCheck("fabric-1", node, new TreeSet<>(cloudNodes));
     }
 }

@@ -14,11 +14,11 @@ import akka.remote.testkit.Unthrottled$;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.actors.persistence.Journal;
+import io.selvedge.membership.AkkaClusterManager;
+import io.selvedge.membership.ClusterComponent;
 import io.selvedge.membership.ClusterMember;
-import io.selvedge.membership.ClusterPlane;
 import io.selvedge.membership.ClusterSettings;
 import io.selvedge.membership.ClusterTimings;
-import io.selvedge.membership.Tenant;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Role;
 import java.util.List;
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 public final class CloudNode {
     public final Journal journal;
     public final Sharding sharding;
-    public final ClusterPlane plane;
+    public final AkkaClusterManager plane;
     private final Place place;
     private volatile @Nullable ActorSystem system;
     private volatile boolean isCut;
@@ -49,7 +49,8 @@ public final class CloudNode {
                         new TreeSet<>(List.of(Role.CLOUD)),
                         place.stores());
         this.plane =
-                ClusterPlane.start(settings, ClusterTimings.defaults(), () -> true, new Watched());
+                AkkaClusterManager.start(
+                        settings, ClusterTimings.defaults(), () -> true, new Watched());
         plane.update(place.all());
     }
 
@@ -82,7 +83,7 @@ public final class CloudNode {
     }
 
     private void throttle(IpAddress other, ThrottleMode mode) {
-        var peer = new Address("akka", ClusterPlane.SYSTEM, other.toString(), place.port());
+        var peer = new Address("akka", AkkaClusterManager.SYSTEM, other.toString(), place.port());
         if (system() instanceof ExtendedActorSystem extended
                 && extended.provider() instanceof RemoteActorRefProvider remote
                 && !other.equals(place.address())) {
@@ -92,7 +93,7 @@ public final class CloudNode {
     }
 
     /** The sharding that ships, in a system whose wires can be cut. */
-    private final class Watched implements Tenant {
+    private final class Watched implements ClusterComponent {
         @Override
         public Config settings() {
             return ConfigFactory.parseString("akka.remote.artery.advanced.test-mode = on")

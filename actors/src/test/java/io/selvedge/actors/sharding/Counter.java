@@ -21,7 +21,7 @@ public final class Counter
     public static final EntityTypeKey<Command> KEY = EntityTypeKey.create(Command.class, "Counter");
     static final int SNAPSHOT_EVERY = 5;
 
-    public sealed interface Command extends SealedMessage {}
+    public sealed interface Command extends HmacMessage {}
 
     /** Counts, unless {@code cause} is the last that was counted. */
     public record Count(String cause, ActorRef<State> replyTo) implements Command {}
@@ -30,7 +30,7 @@ public final class Counter
 
     public record Counted(String cause) implements Journaled {}
 
-    public record State(long count, String lastCause) implements Journaled, SealedMessage {}
+    public record State(long count, String lastCause) implements Journaled, HmacMessage {}
 
     private final PersistenceId id;
 

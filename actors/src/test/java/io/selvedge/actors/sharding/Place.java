@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.sharding;
 
-import io.selvedge.actors.persistence.JournalClaim;
+import io.selvedge.actors.persistence.JournalModeCheck;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.IpAddress;
 import io.selvedge.pki.CertificateAuthority;
@@ -49,9 +49,9 @@ public record Place(IpAddress address, List<IpAddress> all, int port, TlsStores 
     }
 
     /** To share a journal with the others. */
-    public JournalClaim claim() {
+    public JournalModeCheck claim() {
         var names = all.stream().map(IpAddress::toString).toList();
-        return new JournalClaim("fabric-1", address.toString(), new TreeSet<>(names));
+        return new JournalModeCheck("fabric-1", address.toString(), new TreeSet<>(names));
     }
 
     private static TlsStores stores(

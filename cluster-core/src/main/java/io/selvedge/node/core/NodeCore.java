@@ -2,9 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.core;
 
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.service.Services;
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
@@ -17,11 +14,14 @@ import io.selvedge.paths.Health;
 import io.selvedge.paths.Reachability;
 import io.selvedge.plan.HostNetwork;
 import io.selvedge.plan.OverTcp;
-import io.selvedge.plan.PastWorkers;
 import io.selvedge.plan.Plan;
-import io.selvedge.plan.WayOut;
-import io.selvedge.plan.service.LinkStates;
-import io.selvedge.report.Chronicle;
+import io.selvedge.plan.UplinkChoice;
+import io.selvedge.plan.WorkerBypassPlan;
+import io.selvedge.plan.service.FlapDamping;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.service.Services;
+import io.selvedge.replication.trust.View;
+import io.selvedge.report.ChangeReporter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -57,21 +57,21 @@ public final class NodeCore {
     public static final Duration PUBLISH_AGAIN = Duration.ofMinutes(1);
 
     private final Function<View, Plan> planner;
-    private final MachineWatch machine;
-    private final Chronicle chronicle = new Chronicle();
+    private final ReconcileScheduler machine;
+    private final ChangeReporter chronicle = new ChangeReporter();
     private final Map<Slot, SignedRecord> published = new LinkedHashMap<>();
     private final List<NodeEffect> effects = new ArrayList<>();
     private final Map<RecordType, Payload> said = new TreeMap<>();
     private @Nullable View view;
     private @Nullable Services services;
-    private Map<Subject, LinkStates.Probed> probed = Map.of();
+    private Map<Subject, FlapDamping.Probed> probed = Map.of();
     private NodeInput.@Nullable PathsSeen looked;
     private @Nullable IpAddress bound;
     private boolean unplanned;
     private Set<IpAddress> silent = Set.of();
     private Set<Subject> blocked = Set.of();
     private Set<Subject> pastWorkers = Set.of();
-    private WayOut way = WayOut.PLAIN;
+    private UplinkChoice way = UplinkChoice.PLAIN;
     private HostNetwork underlay = HostNetwork.UNKNOWN;
     private SortedMap<Cidr, Cidr> overlapping = new TreeMap<>();
     private SortedSet<Subject> near = new TreeSet<>();
@@ -79,13 +79,14 @@ public final class NodeCore {
     /**
      * Begins knowing nothing.
      *
-     * @param planner the plan of each view that comes, as {@link io.selvedge.plan.StandingPlan}
+     * @param planner the plan of each view that comes, as {@link
+     *     io.selvedge.plan.IncrementalPlanner}
      * @param interval between two looks at a machine that holds its plan
      * @param backoff between two passes that fail
      */
     public NodeCore(Function<View, Plan> planner, Duration interval, Backoff backoff) {
         this.planner = planner;
-        this.machine = new MachineWatch(interval, backoff, effects::add);
+        this.machine = new ReconcileScheduler(interval, backoff, effects::add);
     }
 
     /** What is believed; null before the fabric's settings are known. */
@@ -202,7 +203,7 @@ public final class NodeCore {
 
     private void plan(View believed) {
         try {
-            var byUdp = PastWorkers.of(planner.apply(believed), pastWorkers);
+            var byUdp = WorkerBypassPlan.of(planner.apply(believed), pastWorkers);
             var byRecords = OverTcp.of(way.of(byUdp, underlay), blocked);
             var plan = underlay.routed(underlay.sparedBy(byRecords, believed), silent);
             var overlaps = underlay.overlaps(believed);
@@ -272,7 +273,7 @@ public final class NodeCore {
     }
 
     private boolean isDead(Subject peer) {
-        return probed.get(peer) instanceof LinkStates.Probed(var health, _)
+        return probed.get(peer) instanceof FlapDamping.Probed(var health, _)
                 && health == Health.DEAD;
     }
 

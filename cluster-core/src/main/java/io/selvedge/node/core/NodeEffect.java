@@ -2,17 +2,17 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.core;
 
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.service.Services;
-import io.selvedge.fabric.trust.Sighting;
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Report;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.Plan;
-import io.selvedge.plan.service.LinkStates;
+import io.selvedge.plan.service.FlapDamping;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.service.Services;
+import io.selvedge.replication.trust.ObservedEndpoint;
+import io.selvedge.replication.trust.View;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -62,7 +62,7 @@ public sealed interface NodeEffect {
      * @param plan that the machine holds, so that the filter stands before them
      */
     record KeepServices(
-            Services services, View view, Plan plan, Map<Subject, LinkStates.Probed> peers)
+            Services services, View view, Plan plan, Map<Subject, FlapDamping.Probed> peers)
             implements NodeEffect {}
 
     /** For gossip: what the node says of itself. */
@@ -101,7 +101,7 @@ public sealed interface NodeEffect {
     }
 
     /** For gossip, on a connector: from where peers come. */
-    record Sight(SortedMap<Subject, Sighting> peers) implements NodeEffect {
+    record Sight(SortedMap<Subject, ObservedEndpoint> peers) implements NodeEffect {
         public Sight {
             peers = new TreeMap<>(peers);
         }

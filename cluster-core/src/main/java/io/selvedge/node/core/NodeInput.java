@@ -2,18 +2,18 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.core;
 
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.service.Services;
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Subject;
-import io.selvedge.paths.Observed;
+import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.plan.HostNetwork;
 import io.selvedge.plan.Plan;
-import io.selvedge.plan.WayOut;
-import io.selvedge.plan.service.LinkStates;
+import io.selvedge.plan.UplinkChoice;
+import io.selvedge.plan.service.FlapDamping;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.service.Services;
+import io.selvedge.replication.trust.View;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +29,7 @@ public sealed interface NodeInput {
     record Served(Services services) implements NodeInput {}
 
     /** What probes say of all peers, whenever that is something else. */
-    record Probed(Map<Subject, LinkStates.Probed> peers) implements NodeInput {
+    record Probed(Map<Subject, FlapDamping.Probed> peers) implements NodeInput {
         public Probed {
             peers = Map.copyOf(peers);
         }
@@ -99,10 +99,10 @@ public sealed interface NodeInput {
     }
 
     /** By which uplink tunnels are to go. */
-    record Steered(WayOut way) implements NodeInput {}
+    record Steered(UplinkChoice way) implements NodeInput {}
 
     /** The paths of a plan were looked at, and what was to be done for them was done. */
-    record PathsSeen(Plan plan, Observed observed, SortedMap<String, PeerPath> paths)
+    record PathsSeen(Plan plan, ObservedPaths observed, SortedMap<String, PeerPath> paths)
             implements NodeInput {}
 
     /** This node has left its direct path to a peer. */

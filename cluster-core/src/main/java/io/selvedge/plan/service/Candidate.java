@@ -26,7 +26,7 @@ public record Candidate(ServiceSpec.Pod pod, IpAddress address, LocalPods.@Nulla
 
     /** All of a service, those that are gone too. */
     static List<Candidate> of(
-            ServiceSpec spec, Map<Subject, List<LocalPods.Entry>> claims, Surroundings around) {
+            ServiceSpec spec, Map<Subject, List<LocalPods.Entry>> claims, EndpointLocality around) {
         var all = new ArrayList<Candidate>();
         for (var pod : spec.pods()) {
             var said =
@@ -74,7 +74,7 @@ public record Candidate(ServiceSpec.Pod pod, IpAddress address, LocalPods.@Nulla
     }
 
     /** Else one stolen edge could answer for any service of its Community. */
-    private static boolean mayAdd(ServiceSpec spec, Subject node, Surroundings around) {
+    private static boolean mayAdd(ServiceSpec spec, Subject node, EndpointLocality around) {
         var claimant = around.grant(node);
         return node.equals(around.self())
                 || (claimant != null
@@ -86,7 +86,7 @@ public record Candidate(ServiceSpec.Pod pod, IpAddress address, LocalPods.@Nulla
 
     /** As the API will say it: hinted as the others are, listening as its namesake did. */
     private static Candidate added(
-            ServiceSpec spec, Subject node, LocalPods.Entry entry, Surroundings around) {
+            ServiceSpec spec, Subject node, LocalPods.Entry entry, EndpointLocality around) {
         var grant = Objects.requireNonNull(around.grant(node), "pods without a grant");
         var like =
                 spec.pods().stream()

@@ -5,7 +5,7 @@ package io.selvedge.plan.service;
 /**
  * How the way to a peer is taken to be: steadier than what probes say.
  *
- * @param distance as in {@link io.selvedge.model.Links}
+ * @param distance as in {@link io.selvedge.model.PeerLatencies}
  * @param since when either became so, in milliseconds of a clock that never jumps
  */
 public record PeerLink(State state, int distance, long since) {

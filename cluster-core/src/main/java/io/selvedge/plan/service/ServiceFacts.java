@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.service;
 
-import io.selvedge.fabric.service.Services;
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.Plan;
+import io.selvedge.replication.service.Services;
+import io.selvedge.replication.trust.View;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -20,9 +20,9 @@ public record ServiceFacts(Services services, View view, Plan plan, Map<Subject,
     }
 
     /** Takes time that grows with the fabric; null for a node that has no grant. */
-    public @Nullable StandingServices standing() {
-        var around = Surroundings.ofNames(view, plan, links);
-        return around == null ? null : new StandingServices(services, around);
+    public @Nullable FrontendTable standing() {
+        var around = EndpointLocality.ofNames(view, plan, links);
+        return around == null ? null : new FrontendTable(services, around);
     }
 
     /** Whether they are those of before; it may say no where they only look alike. */

@@ -21,20 +21,20 @@ import java.util.TreeSet;
 public final class ServicePlanner {
     private final ServiceSpec spec;
     private final List<Candidate> candidates;
-    private final Surroundings around;
+    private final EndpointLocality around;
 
     /**
      * @param claims what nodes say of its pods
      */
     ServicePlanner(
-            ServiceSpec spec, Map<Subject, List<LocalPods.Entry>> claims, Surroundings around) {
+            ServiceSpec spec, Map<Subject, List<LocalPods.Entry>> claims, EndpointLocality around) {
         this.spec = spec;
         this.candidates = Candidate.of(spec, claims, around);
         this.around = around;
     }
 
     /** A way into the service, and who is chosen for it. */
-    public record Chosen(Entry entry, ServiceSpec.Port port, Choice choice) {}
+    public record Chosen(Entry entry, ServiceSpec.Port port, EndpointSelector choice) {}
 
     public ServiceSpec spec() {
         return spec;
@@ -45,10 +45,10 @@ public final class ServicePlanner {
      *
      * @param nearest whether the near ones come first also where the service does not ask for it
      */
-    public List<Listed> listed(boolean nearest) {
+    public List<DnsEndpoint> listed(boolean nearest) {
         return candidates.stream()
-                .map(each -> Listed.of(each, spec, nearest, around))
-                .sorted(Listed.ORDER)
+                .map(each -> DnsEndpoint.of(each, spec, nearest, around))
+                .sorted(DnsEndpoint.ORDER)
                 .toList();
     }
 
@@ -72,13 +72,15 @@ public final class ServicePlanner {
                         new Chosen(
                                 new Entry(Kind.CLUSTER_IP, address, protocol, port.port()),
                                 port,
-                                new Choice(spec, able, spec.options().internalLocal(), around)));
+                                new EndpointSelector(
+                                        spec, able, spec.options().internalLocal(), around)));
                 for (var kind : nodePorts(port)) {
                     all.add(
                             new Chosen(
                                     new Entry(kind, gateway, protocol, port.nodePort()),
                                     port,
-                                    new Choice(spec, able, kind != Kind.NODE_PORT, around)));
+                                    new EndpointSelector(
+                                            spec, able, kind != Kind.NODE_PORT, around)));
                 }
             }
         }
@@ -115,7 +117,7 @@ public final class ServicePlanner {
         var hairpins = new TreeSet<IpAddress>();
         for (var each : chosen.choice().judged()) {
             var backend = new Backend(each.to(), each.candidate().pod().target(chosen.port()));
-            if (each.verdict() == Choice.Verdict.CHOSEN) {
+            if (each.verdict() == EndpointSelector.Verdict.CHOSEN) {
                 backends.add(backend);
                 if (chosen.entry().kind() == Kind.CLUSTER_IP && around.isOwnPod(each.to())) {
                     hairpins.add(each.to());
@@ -141,7 +143,8 @@ public final class ServicePlanner {
         for (var each : candidates) {
             if (around.self().equals(each.pod().node())
                     && !around.isOwnPod(each.address())
-                    && around.route(around.self(), each.address()).way() == Surroundings.Way.HERE) {
+                    && around.route(around.self(), each.address()).way()
+                            == EndpointLocality.Way.HERE) {
                 var gateway = Cidr.gatewayFor(each.address(), around.ground().pods()).orElse(null);
                 for (var port : spec.ports()) {
                     var protocol = Protocol.named(port.protocol());

@@ -3,8 +3,8 @@
 
 /**
  * From services, and from what a node knows of its peers, to where each connection goes. {@link
- * io.selvedge.plan.service.Choice} decides for one port, and {@link
- * io.selvedge.plan.service.StandingServices} finds what a change touches.
+ * io.selvedge.plan.service.EndpointSelector} decides for one port, and {@link
+ * io.selvedge.plan.service.FrontendTable} finds what a change touches.
  */
 @NullMarked
 package io.selvedge.plan.service;

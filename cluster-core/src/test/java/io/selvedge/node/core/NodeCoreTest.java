@@ -4,9 +4,6 @@ package io.selvedge.node.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.trust.Sighting;
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
@@ -15,14 +12,17 @@ import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
 import io.selvedge.node.core.NodeEffect.Pass;
-import io.selvedge.paths.Association;
-import io.selvedge.paths.Observed;
+import io.selvedge.paths.IkeSa;
+import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
+import io.selvedge.plan.IncrementalPlanner;
 import io.selvedge.plan.Plan;
-import io.selvedge.plan.StandingPlan;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.ObservedEndpoint;
+import io.selvedge.replication.trust.View;
 import io.selvedge.testing.TestKeys;
 import java.time.Duration;
 import java.util.List;
@@ -157,7 +157,7 @@ class NodeCoreTest {
     @Test
     void recordsThatLeadToNoPlanLeaveTheLastOne() {
         var bug = new IllegalStateException("planted");
-        var planner = new StandingPlan(Fabrics.subject(1), Fabrics.DEFAULTS);
+        var planner = new IncrementalPlanner(Fabrics.subject(1), Fabrics.DEFAULTS);
         var fragile =
                 new NodeCore(
                         view -> {
@@ -207,23 +207,25 @@ class NodeCoreTest {
         var peer = Objects.requireNonNull(plan.peers().get(Fabrics.subject(1)));
         var from = IpAddress.parse("203.0.113.7");
         var association =
-                new Association(
+                new IkeSa(
                         1,
                         Objects.requireNonNull(peer.connection()).name(),
                         "node1",
-                        Association.State.ESTABLISHED,
+                        IkeSa.State.ESTABLISHED,
                         false,
                         Fabrics.underlay(0),
                         from,
                         4500,
                         Duration.ZERO,
                         List.of());
-        var observed = new Observed(List.of(association), List.of(), new TreeSet<>());
+        var observed = new ObservedPaths(List.of(association), List.of(), new TreeSet<>());
         assertThat(connector.on(new NodeInput.PathsSeen(plan, observed, new TreeMap<>())))
                 .containsExactly(
                         new NodeEffect.Sight(
                                 new TreeMap<>(
-                                        Map.of(Fabrics.subject(1), new Sighting(from, 4500)))));
+                                        Map.of(
+                                                Fabrics.subject(1),
+                                                new ObservedEndpoint(from, 4500)))));
     }
 
     @Test
@@ -258,7 +260,7 @@ class NodeCoreTest {
 
     private static NodeCore core(int node) {
         return new NodeCore(
-                new StandingPlan(Fabrics.subject(node), Fabrics.DEFAULTS)::next,
+                new IncrementalPlanner(Fabrics.subject(node), Fabrics.DEFAULTS)::next,
                 INTERVAL,
                 Backoff.between(SECOND, Duration.ofSeconds(10)));
     }
@@ -277,7 +279,7 @@ class NodeCoreTest {
         var path = new PeerPath("node2", state, way, List.of(), List.of(), 0);
         return new NodeInput.PathsSeen(
                 plan,
-                new Observed(List.of(), List.of(), new TreeSet<>()),
+                new ObservedPaths(List.of(), List.of(), new TreeSet<>()),
                 new TreeMap<>(Map.of("node2", path)));
     }
 

@@ -2,13 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.service;
 
-import static io.selvedge.fabric.gossip.Statements.FABRIC;
-import static io.selvedge.fabric.gossip.Statements.FIRST;
-import static io.selvedge.fabric.gossip.Statements.node;
+import static io.selvedge.replication.gossip.Statements.FABRIC;
+import static io.selvedge.replication.gossip.Statements.FIRST;
+import static io.selvedge.replication.gossip.Statements.node;
 
-import io.selvedge.fabric.gossip.Statements;
-import io.selvedge.fabric.service.Services;
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalPods;
 import io.selvedge.model.Payload;
@@ -17,8 +14,11 @@ import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Pod;
 import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
-import io.selvedge.plan.NodeDefaults;
+import io.selvedge.plan.HostConfig;
 import io.selvedge.plan.Planner;
+import io.selvedge.replication.gossip.Statements;
+import io.selvedge.replication.service.Services;
+import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -36,8 +36,8 @@ public final class ServedPlant {
     static final String TILL = "shop/till";
     static final List<Integer> NODES = List.of(0, 1, 2, 3, 16, 17, 18);
 
-    private static final NodeDefaults DEFAULTS =
-            new NodeDefaults(
+    private static final HostConfig DEFAULTS =
+            new HostConfig(
                     "ipsec0",
                     "ipsec1",
                     "selvedge0",
@@ -174,14 +174,13 @@ public final class ServedPlant {
         return new ServiceFacts(services, view, Planner.plan(node(1), view, DEFAULTS), links);
     }
 
-    Surroundings around() {
+    EndpointLocality around() {
         return Objects.requireNonNull(
-                Surroundings.of(view, Planner.plan(node(1), view, DEFAULTS), links, null));
+                EndpointLocality.of(view, Planner.plan(node(1), view, DEFAULTS), links, null));
     }
 
     ServicePlanner planner(ServiceSpec service) {
         has(service);
-        return Objects.requireNonNull(
-                new StandingServices(services, around()).planner(service.id()));
+        return Objects.requireNonNull(new FrontendTable(services, around()).planner(service.id()));
     }
 }

@@ -23,10 +23,10 @@ final class Cookies {
     private static final int LIFE_SECONDS = 3_600;
     private static final String HASH = "HmacSHA256";
 
-    private final Outside outside;
+    private final ResolverIo outside;
     private @Nullable Mac mac;
 
-    Cookies(Outside outside) {
+    Cookies(ResolverIo outside) {
         this.outside = outside;
     }
 

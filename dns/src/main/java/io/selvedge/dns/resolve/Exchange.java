@@ -30,9 +30,9 @@ final class Exchange {
 
     private final Asked asked;
     private final List<Upstream> left;
-    private final Outside outside;
+    private final ResolverIo outside;
     private final Consumer<@Nullable Sections> done;
-    private final List<Outside.Begun> begun = new ArrayList<>();
+    private final List<ResolverIo.Begun> begun = new ArrayList<>();
     private final Map<Upstream, Long> silentSince = new HashMap<>();
     private int turn;
 
@@ -42,7 +42,7 @@ final class Exchange {
     Exchange(
             Asked asked,
             List<Upstream> upstreams,
-            Outside outside,
+            ResolverIo outside,
             Consumer<@Nullable Sections> done) {
         this.asked = asked;
         this.left = new ArrayList<>(upstreams);
@@ -128,7 +128,7 @@ final class Exchange {
     }
 
     private void end(@Nullable Sections answer) {
-        begun.forEach(Outside.Begun::end);
+        begun.forEach(ResolverIo.Begun::end);
         silentSince.forEach((upstream, since) -> {
             if (outside.millis() - since >= NEXT_MILLIS) {
                 upstream.failed();

@@ -33,7 +33,7 @@ final class Forwarder {
 
     private final ResolveSettings settings;
     private final Upstreams upstreams;
-    private final Outside outside;
+    private final ResolverIo outside;
     private final DnsCounts counts;
     private final UpstreamCache cache = new UpstreamCache();
     private final Map<Asked, List<Waiter>> asking = new HashMap<>();
@@ -48,7 +48,7 @@ final class Forwarder {
 
     private record Waiter(IpAddress client, Listener listener) {}
 
-    Forwarder(ResolveSettings settings, Upstreams upstreams, Outside outside, DnsCounts counts) {
+    Forwarder(ResolveSettings settings, Upstreams upstreams, ResolverIo outside, DnsCounts counts) {
         this.settings = settings;
         this.upstreams = upstreams;
         this.outside = outside;

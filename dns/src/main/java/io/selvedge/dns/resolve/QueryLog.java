@@ -15,7 +15,7 @@ public final class QueryLog {
     private static final int ENTRIES_MAX = 500;
     private static final long LOOK_MILLIS = 3_000;
 
-    private final Outside outside;
+    private final ResolverIo outside;
     private final ArrayDeque<Entry> entries = new ArrayDeque<>();
     private boolean watched;
     private long until;
@@ -35,7 +35,7 @@ public final class QueryLog {
             Rcode rcode,
             Origin origin) {}
 
-    QueryLog(Outside outside) {
+    QueryLog(ResolverIo outside) {
         this.outside = outside;
     }
 
@@ -47,7 +47,7 @@ public final class QueryLog {
         return entries.stream().filter(each -> each.number() >= number).toList();
     }
 
-    void add(DnsQuery query, Asker asker, Rcode rcode, Origin origin) {
+    void add(DnsQuery query, DnsClient asker, Rcode rcode, Origin origin) {
         expire();
         if (watched) {
             entries.addLast(

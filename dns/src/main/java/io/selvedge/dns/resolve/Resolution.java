@@ -4,7 +4,7 @@ package io.selvedge.dns.resolve;
 
 import io.selvedge.dns.message.Question;
 import io.selvedge.dns.message.Sections;
-import io.selvedge.plan.service.Listed;
+import io.selvedge.plan.service.DnsEndpoint;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
@@ -21,5 +21,5 @@ public record Resolution(
         Sections sections,
         Origin origin,
         String rule,
-        List<Listed> endpoints,
+        List<DnsEndpoint> endpoints,
         Map<InetSocketAddress, Upstreams.State> upstreams) {}

@@ -40,7 +40,7 @@ public final class Responder {
     private Zones zones;
 
     public Responder(
-            ResolveSettings settings, ServiceFacts facts, Outside outside, DnsCounts counts) {
+            ResolveSettings settings, ServiceFacts facts, ResolverIo outside, DnsCounts counts) {
         this.settings = settings;
         this.counts = counts;
         this.upstreams = new Upstreams(settings.forwards(), outside);
@@ -69,7 +69,7 @@ public final class Responder {
      * Takes so many of the query's bytes, whatever they are. Sends at most one response, now or
      * within seconds; the query may be filled anew at once.
      */
-    public void respond(DnsQuery query, int size, Asker asker) {
+    public void respond(DnsQuery query, int size, DnsClient asker) {
         var fault = query.read(size);
         if (fault == null) {
             counts.add(DnsCounts.Shed.MALFORMED);
@@ -95,7 +95,7 @@ public final class Responder {
      * Of a stranger's excess, each second one is sent to TCP: so whose address is forged can still
      * ask.
      */
-    private boolean isWithinRate(DnsQuery query, Asker asker) {
+    private boolean isWithinRate(DnsQuery query, DnsClient asker) {
         var client = asker.client();
         int rate = client.own() ? settings.podRate() : settings.strangerRate();
         if (rate == 0
@@ -110,7 +110,7 @@ public final class Responder {
         return number <= rate;
     }
 
-    private void lookUp(DnsQuery query, Asker asker) {
+    private void lookUp(DnsQuery query, DnsClient asker) {
         var asked = query.asked();
         var ours = own(asked.question());
         if (ours != null && ours.alias() == null) {
@@ -154,7 +154,7 @@ public final class Responder {
                 });
     }
 
-    private void send(DnsQuery query, Asker asker, WireAnswer answer, Origin origin) {
+    private void send(DnsQuery query, DnsClient asker, WireAnswer answer, Origin origin) {
         var client = asker.client();
         var cookie = query.cookie();
         int limit =

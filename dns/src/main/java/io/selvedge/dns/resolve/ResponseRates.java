@@ -11,18 +11,18 @@ import java.util.Arrays;
 final class ResponseRates {
     private static final int PLACES = 1 << 12;
 
-    private final Outside outside;
+    private final ResolverIo outside;
     private final long salt;
     private final int[] counts = new int[2 * PLACES];
     private long second;
 
-    ResponseRates(Outside outside) {
+    ResponseRates(ResolverIo outside) {
         this.outside = outside;
         this.salt = outside.random() | 1;
     }
 
     /** Counts one, and gives its number, from 1. */
-    int count(Asker.Client client) {
+    int count(DnsClient.Client client) {
         long now = outside.millis() / 1_000;
         if (now != second) {
             second = now;

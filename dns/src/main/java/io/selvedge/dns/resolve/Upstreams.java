@@ -20,7 +20,7 @@ public final class Upstreams {
     private static final long LOOP_MILLIS = 60_000;
 
     private final Map<DomainName, List<InetSocketAddress>> forwards;
-    private final Outside outside;
+    private final ResolverIo outside;
     private final Map<InetSocketAddress, Upstream> known = new HashMap<>();
     private List<InetSocketAddress> ofHost = List.of();
 
@@ -84,7 +84,7 @@ public final class Upstreams {
         }
     }
 
-    Upstreams(Map<DomainName, List<InetSocketAddress>> forwards, Outside outside) {
+    Upstreams(Map<DomainName, List<InetSocketAddress>> forwards, ResolverIo outside) {
         this.forwards = forwards;
         this.outside = outside;
     }

@@ -3,7 +3,7 @@
 
 /**
  * From a query to its response: {@link io.selvedge.dns.resolve.Responder}. Knows sockets, timers,
- * the clock and chance only through {@link io.selvedge.dns.resolve.Outside}.
+ * the clock and chance only through {@link io.selvedge.dns.resolve.ResolverIo}.
  */
 @NullMarked
 package io.selvedge.dns.resolve;

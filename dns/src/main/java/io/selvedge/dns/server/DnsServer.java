@@ -37,7 +37,7 @@ public final class DnsServer implements AutoCloseable {
     private final Sockets sockets;
     private final DnsCounts counts = new DnsCounts();
     private final Responder responder;
-    private final Reception reception;
+    private final ClientAdmission reception;
     private final Map<Door, List<Sockets.Listening>> listening = new HashMap<>();
     private Set<Door> wanted = Set.of();
 
@@ -77,8 +77,8 @@ public final class DnsServer implements AutoCloseable {
         this.watcher = watcher;
         this.sockets = new Sockets(settings.batching());
         this.responder =
-                new Responder(settings.resolve(), facts, new SocketOutside(sockets), counts);
-        this.reception = new Reception(responder, counts);
+                new Responder(settings.resolve(), facts, new SocketResolverIo(sockets), counts);
+        this.reception = new ClientAdmission(responder, counts);
         var _ =
                 sockets.loop()
                         .scheduleWithFixedDelay(
@@ -153,7 +153,7 @@ public final class DnsServer implements AutoCloseable {
                             sockets.listenTcp(
                                     door.address(),
                                     connection ->
-                                            TcpDoor.of(
+                                            DnsTcpHandler.of(
                                                     reception,
                                                     connection,
                                                     door.open(),

@@ -76,18 +76,18 @@ final class Sockets implements AutoCloseable {
     }
 
     /** On the thread, as are those below. */
-    Listening listenUdp(DnsServer.Door door, Reception reception) throws IOException {
+    Listening listenUdp(DnsServer.Door door, ClientAdmission reception) throws IOException {
         var at = door.address();
         // Beside a dnsmasq of the host, which listens on all addresses; at a port of root's alone,
         // or any user could take ours.
         boolean shared = at.getPort() == NameServers.PORT;
         if (epoll) {
-            return BatchDoor.open(door, shared, reception, loop);
+            return BatchUdpHandler.open(door, shared, reception, loop);
         }
         var channel = datagrams(at, DnsQuery.SIZE_MAX);
         channel.config().setOption(ChannelOption.SO_RCVBUF, RECEIVE_BUFFER);
         channel.config().setOption(ChannelOption.SO_REUSEADDR, shared);
-        return bind(register(channel, new UdpDoor(reception, door.open())), at);
+        return bind(register(channel, new DnsUdpHandler(reception, door.open())), at);
     }
 
     /** {@code accepted} is given each connection before it is read. */

@@ -10,7 +10,7 @@ import io.selvedge.dns.message.ResourceRecord;
 import io.selvedge.dns.message.Sections;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec.Port;
-import io.selvedge.plan.service.Listed;
+import io.selvedge.plan.service.DnsEndpoint;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -167,8 +167,8 @@ record ClusterZone(ZoneSettings settings, ServiceDirectory directory) {
             ZoneQuestion asking,
             ServiceDirectory.Entry service,
             Collection<Port> ports,
-            List<Listed> endpoints) {
-        var named = endpoints.stream().filter(Listed::isNamed).toList();
+            List<DnsEndpoint> endpoints) {
+        var named = endpoints.stream().filter(DnsEndpoint::isNamed).toList();
         if (named.isEmpty()) {
             return asking.absent("there is no ready endpoint").of(endpoints);
         }
@@ -176,7 +176,8 @@ record ClusterZone(ZoneSettings settings, ServiceDirectory directory) {
         for (int i = 0, priority = 0; i < named.size(); i++) {
             var endpoint = named.get(i).candidate();
             var name = name(service, List.of(ServiceDirectory.hostname(named.get(i))));
-            priority += i > 0 && Listed.ORDER.compare(named.get(i - 1), named.get(i)) != 0 ? 1 : 0;
+            priority +=
+                    i > 0 && DnsEndpoint.ORDER.compare(named.get(i - 1), named.get(i)) != 0 ? 1 : 0;
             for (var port : ports) {
                 if (name != null && endpoint.pod().target(port) != 0) {
                     listeners.add(
@@ -218,7 +219,8 @@ record ClusterZone(ZoneSettings settings, ServiceDirectory directory) {
             if (service.spec().clusterIps().contains(address)) {
                 names.add(name(service, List.of()));
             }
-            for (var each : service.isHeadless() ? service.endpoints(false) : List.<Listed>of()) {
+            for (var each :
+                    service.isHeadless() ? service.endpoints(false) : List.<DnsEndpoint>of()) {
                 if (each.isNamed() && each.candidate().address().equals(address)) {
                     names.add(name(service, List.of(ServiceDirectory.hostname(each))));
                 }

@@ -4,9 +4,9 @@ package io.selvedge.dns.zone;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.plan.service.Listed;
+import io.selvedge.plan.service.DnsEndpoint;
+import io.selvedge.plan.service.FrontendTable;
 import io.selvedge.plan.service.ServiceFacts;
-import io.selvedge.plan.service.StandingServices;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -28,7 +28,7 @@ final class ServiceDirectory {
 
     private final ServiceFacts facts;
     private final Map<String, Entry> kept = new HashMap<>();
-    private @Nullable StandingServices standing;
+    private @Nullable FrontendTable standing;
 
     ServiceDirectory(ServiceFacts facts) {
         this.facts = facts;
@@ -37,8 +37,8 @@ final class ServiceDirectory {
     /** A service; its endpoints are looked at when somebody asks for them. */
     final class Entry {
         private final ServiceSpec spec;
-        private final Map<Boolean, List<Listed>> listed = new HashMap<>();
-        private @Nullable Map<String, List<Listed>> byHostname;
+        private final Map<Boolean, List<DnsEndpoint>> listed = new HashMap<>();
+        private @Nullable Map<String, List<DnsEndpoint>> byHostname;
 
         private Entry(ServiceSpec spec) {
             this.spec = spec;
@@ -55,7 +55,7 @@ final class ServiceDirectory {
         /**
          * @param nearest whether the near ones come first in any case
          */
-        List<Listed> endpoints(boolean nearest) {
+        List<DnsEndpoint> endpoints(boolean nearest) {
             return listed.computeIfAbsent(
                     nearest,
                     _ -> {
@@ -65,7 +65,7 @@ final class ServiceDirectory {
                     });
         }
 
-        List<Listed> endpoints(String hostname) {
+        List<DnsEndpoint> endpoints(String hostname) {
             if (byHostname == null) {
                 byHostname =
                         endpoints(false).stream()
@@ -78,7 +78,7 @@ final class ServiceDirectory {
     }
 
     /** Its own, or else its address with dashes. */
-    static String hostname(Listed endpoint) {
+    static String hostname(DnsEndpoint endpoint) {
         var own = endpoint.candidate().pod().traits().hostname();
         return own.isEmpty() ? dashed(endpoint.candidate().address()) : own;
     }
@@ -148,7 +148,7 @@ final class ServiceDirectory {
         return facts.plan().self().cluster();
     }
 
-    private @Nullable StandingServices standing() {
+    private @Nullable FrontendTable standing() {
         standing = standing == null ? facts.standing() : standing;
         return standing;
     }

@@ -4,7 +4,7 @@ package io.selvedge.dns.zone;
 
 import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.message.Sections;
-import io.selvedge.plan.service.Listed;
+import io.selvedge.plan.service.DnsEndpoint;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -20,9 +20,9 @@ public record ZoneAnswer(
         Sections sections,
         int alike,
         String rule,
-        List<Listed> endpoints,
+        List<DnsEndpoint> endpoints,
         @Nullable DomainName alias) {
-    ZoneAnswer of(List<Listed> lookedAt) {
+    ZoneAnswer of(List<DnsEndpoint> lookedAt) {
         return new ZoneAnswer(sections, alike, rule, lookedAt, alias);
     }
 }

@@ -9,7 +9,7 @@ import io.selvedge.dns.message.Rcode;
 import io.selvedge.dns.message.ResourceRecord;
 import io.selvedge.dns.message.Sections;
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.service.Listed;
+import io.selvedge.plan.service.DnsEndpoint;
 import java.util.List;
 import java.util.Objects;
 
@@ -70,8 +70,8 @@ record ZoneQuestion(Question question, DomainName zone, int ttl) {
     }
 
     /** Of those that have a name, in their order; the best ones take turns. */
-    ZoneAnswer endpoints(String rule, List<Listed> all) {
-        var named = all.stream().filter(Listed::isNamed).toList();
+    ZoneAnswer endpoints(String rule, List<DnsEndpoint> all) {
+        var named = all.stream().filter(DnsEndpoint::isNamed).toList();
         if (named.isEmpty()) {
             return absent(rule + ", and there is none").of(all);
         }
@@ -82,7 +82,7 @@ record ZoneQuestion(Question question, DomainName zone, int ttl) {
                         .toList();
         var best =
                 wanted.stream()
-                        .filter(each -> Listed.ORDER.compare(each, wanted.getFirst()) == 0)
+                        .filter(each -> DnsEndpoint.ORDER.compare(each, wanted.getFirst()) == 0)
                         .map(each -> each.candidate().address());
         var answer =
                 addresses(rule, wanted.stream().map(each -> each.candidate().address()).toList());

@@ -257,7 +257,7 @@ class ForwarderTest {
         assertThat(world.open).hasSize(Forwarder.WAITING_OF_ONE_MAX);
         var other =
                 world.ask(
-                        new Asker.Client(IpAddress.parse("10.244.1.8"), true),
+                        new DnsClient.Client(IpAddress.parse("10.244.1.8"), true),
                         false,
                         DnsJava.query(WWW, DnsType.A).toWire());
         world.open.getLast().answer(0, OLD);

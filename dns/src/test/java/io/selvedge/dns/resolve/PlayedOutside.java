@@ -24,9 +24,10 @@ import org.jspecify.annotations.Nullable;
 import org.xbill.DNS.Message;
 
 /** A responder in a world whose time and upstreams are the test's. */
-final class PlayedOutside implements Outside {
-    static final Asker.Client POD = new Asker.Client(IpAddress.parse("10.244.1.7"), true);
-    static final Asker.Client STRANGER = new Asker.Client(IpAddress.parse("192.0.2.7"), false);
+final class PlayedOutside implements ResolverIo {
+    static final DnsClient.Client POD = new DnsClient.Client(IpAddress.parse("10.244.1.7"), true);
+    static final DnsClient.Client STRANGER =
+            new DnsClient.Client(IpAddress.parse("192.0.2.7"), false);
     static final InetSocketAddress FIRST = new InetSocketAddress("192.0.2.1", 53);
     static final InetSocketAddress SECOND = new InetSocketAddress("192.0.2.2", 53);
     static final InetSocketAddress CORP = new InetSocketAddress("192.0.2.3", 53);
@@ -52,7 +53,8 @@ final class PlayedOutside implements Outside {
     }
 
     /** The responses to one query. */
-    record Heard(Asker.Client client, boolean isStream, List<byte[]> responses) implements Asker {
+    record Heard(DnsClient.Client client, boolean isStream, List<byte[]> responses)
+            implements DnsClient {
         @Override
         public void send(byte[] response, int size) {
             responses.add(Arrays.copyOf(response, size));
@@ -97,7 +99,7 @@ final class PlayedOutside implements Outside {
         return ask(POD, false, message.toWire());
     }
 
-    Heard ask(Asker.Client client, boolean tcp, byte[] bytes) {
+    Heard ask(DnsClient.Client client, boolean tcp, byte[] bytes) {
         var heard = new Heard(client, tcp, new ArrayList<>());
         System.arraycopy(bytes, 0, query.bytes(), 0, bytes.length);
         responder.respond(query, bytes.length, heard);

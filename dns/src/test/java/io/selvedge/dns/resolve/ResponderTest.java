@@ -191,7 +191,7 @@ class ResponderTest {
         }
         assertThat(
                         world.ask(
-                                        new Asker.Client(IpAddress.parse("192.0.2.8"), false),
+                                        new DnsClient.Client(IpAddress.parse("192.0.2.8"), false),
                                         false,
                                         proven)
                                 .brief())
@@ -203,8 +203,8 @@ class ResponderTest {
     @Test
     void aFloodIsLimitedByItsNetworkAndCostsOthersNothing() {
         var query = DnsJava.query(GLOBAL, DnsType.A).toWire();
-        IntFunction<Asker.Client> neighbour =
-                i -> new Asker.Client(IpAddress.parse("192.0.2." + i), false);
+        IntFunction<DnsClient.Client> neighbour =
+                i -> new DnsClient.Client(IpAddress.parse("192.0.2." + i), false);
 
         assertThat(
                         IntStream.range(0, 110)
@@ -217,7 +217,7 @@ class ResponderTest {
         assertThat(world.counts.of(DnsCounts.Shed.RATE)).isEqualTo(100);
         assertThat(
                         world.ask(
-                                        new Asker.Client(IpAddress.parse("192.0.3.1"), false),
+                                        new DnsClient.Client(IpAddress.parse("192.0.3.1"), false),
                                         false,
                                         query)
                                 .brief())
@@ -234,7 +234,7 @@ class ResponderTest {
                 .containsExactly("NXDOMAIN", "NXDOMAIN", "nothing", "nothing");
         assertThat(
                         limited.ask(
-                                        new Asker.Client(IpAddress.parse("10.244.1.8"), true),
+                                        new DnsClient.Client(IpAddress.parse("10.244.1.8"), true),
                                         false,
                                         DnsJava.query(TILL, DnsType.A).toWire())
                                 .brief())

@@ -168,7 +168,7 @@ class DnsServerTest {
     void connectionsAreLimitedInNumberAndSize() throws Exception {
         start(Map.of(), Duration.ofMinutes(1));
         var first = tcp();
-        for (int i = 1; i < Reception.CONNECTIONS_OF_ONE_MAX; i++) {
+        for (int i = 1; i < ClientAdmission.CONNECTIONS_OF_ONE_MAX; i++) {
             tcp();
         }
         assertThat(tcp().getInputStream().read()).isEqualTo(-1);

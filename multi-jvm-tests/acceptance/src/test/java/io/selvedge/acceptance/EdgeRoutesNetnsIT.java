@@ -6,16 +6,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.ip.IpDriver;
 import io.selvedge.driver.ip.ProbeNamespace;
-import io.selvedge.fabric.record.Statement;
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Scope;
 import io.selvedge.node.testing.NetworkNamespace;
 import io.selvedge.plan.BesideFlannel;
 import io.selvedge.plan.Diff;
 import io.selvedge.plan.Fabrics;
-import io.selvedge.plan.NodeDefaults;
-import io.selvedge.plan.StandingPlan;
+import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.IncrementalPlanner;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -32,12 +32,12 @@ class EdgeRoutesNetnsIT {
     private static final int EDGES = 10_000;
 
     private final NetworkNamespace node = NetworkNamespace.create("edge-routes");
-    private final StandingPlan planner =
-            new StandingPlan(Fabrics.subject(1), BesideFlannel.DEFAULTS);
+    private final IncrementalPlanner planner =
+            new IncrementalPlanner(Fabrics.subject(1), BesideFlannel.DEFAULTS);
     private final IpDriver driver =
             new IpDriver(
                     node.commands(),
-                    NodeDefaults.sysctls(),
+                    HostConfig.sysctls(),
                     BesideFlannel.DEFAULTS.forwarders(),
                     new ProbeNamespace(node.commands(), "none"));
 
@@ -53,7 +53,7 @@ class EdgeRoutesNetnsIT {
         bring("10,000 prefixes", view, Set.of());
         assertThat(routed()).isEqualTo(EDGES);
 
-        var changes = new HashMap<Scope, List<Statement>>();
+        var changes = new HashMap<Scope, List<DecodedRecord>>();
         IntStream.range(2, 1_002)
                 .forEach(edge ->
                         changes.putAll(

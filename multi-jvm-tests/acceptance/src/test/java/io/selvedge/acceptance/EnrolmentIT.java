@@ -5,9 +5,9 @@ package io.selvedge.acceptance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.selvedge.command.ExitCode;
-import io.selvedge.fabric.record.Sha256;
+import io.selvedge.cli.support.ExitCode;
 import io.selvedge.join.Invitation;
+import io.selvedge.replication.record.Sha256;
 import io.selvedge.socket.LineClient;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.selvedge.cli.Selvedge;
-import io.selvedge.command.Span;
+import io.selvedge.cli.support.DurationArgument;
 import io.selvedge.lab.Cut;
 import io.selvedge.lab.Exec;
 import io.selvedge.lab.Jvm;
@@ -232,7 +232,7 @@ class OperationsIT {
         assertThat(found("for: (\\w+)", rules))
                 .as("longer than anything that the demo does")
                 .hasSameSizeAs(found("alert: (\\w+)", rules))
-                .allMatch(time -> Span.parse(time).toMinutes() >= 5);
+                .allMatch(time -> DurationArgument.parse(time).toMinutes() >= 5);
     }
 
     @ParameterizedTest

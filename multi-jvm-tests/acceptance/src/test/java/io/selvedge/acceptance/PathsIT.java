@@ -452,7 +452,7 @@ class PathsIT {
                                 fabric.log(node)
                                         .lines()
                                         .filter(line ->
-                                                line.contains("PathKeeper")
+                                                line.contains("PathController")
                                                         && line.contains("connection="))
                                         .map(line -> line + " at " + node))
                         .sorted()

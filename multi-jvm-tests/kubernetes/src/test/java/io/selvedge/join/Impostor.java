@@ -12,10 +12,10 @@ import java.time.Instant;
 public final class Impostor {
     private Impostor() {}
 
-    public static void ask(Entrance entrance, String node, String token, Path folder)
+    public static void ask(JoinEndpoint entrance, String node, String token, Path folder)
             throws IOException {
         var joining =
-                new Joining(
+                new InvitationJoin(
                         entrance.inviting(
                                 node,
                                 Instant.MAX,

@@ -8,11 +8,11 @@ import static org.awaitility.Awaitility.await;
 
 import io.selvedge.actors.intent.Declared;
 import io.selvedge.actors.intent.IntentSource;
-import io.selvedge.kube.source.ApiAccess;
-import io.selvedge.kube.source.ClusterVersionFile;
-import io.selvedge.kube.source.IntentKind;
-import io.selvedge.kube.source.KubernetesIntentSource;
-import io.selvedge.kube.source.ObjectListener;
+import io.selvedge.kube.watch.ApiAccess;
+import io.selvedge.kube.watch.ClusterVersionFile;
+import io.selvedge.kube.watch.IntentKind;
+import io.selvedge.kube.watch.KubernetesIntentSource;
+import io.selvedge.kube.watch.ObjectListener;
 import io.selvedge.manifests.IntentSourceContract;
 import io.selvedge.manifests.IntentTexts;
 import java.io.IOException;

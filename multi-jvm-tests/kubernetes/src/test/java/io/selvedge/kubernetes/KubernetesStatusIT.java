@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.actors.intent.Declared;
-import io.selvedge.kube.source.ClusterVersionFile;
-import io.selvedge.kube.source.IntentKind;
-import io.selvedge.kube.source.KubernetesIntentSource;
 import io.selvedge.kube.status.KubernetesStatus;
+import io.selvedge.kube.watch.ClusterVersionFile;
+import io.selvedge.kube.watch.IntentKind;
+import io.selvedge.kube.watch.KubernetesIntentSource;
+import io.selvedge.manifests.EffectiveIntent;
 import io.selvedge.manifests.IntentTexts;
-import io.selvedge.manifests.StandingIntent;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -103,7 +103,7 @@ class KubernetesStatusIT {
         source =
                 new KubernetesIntentSource(
                         access, EnumSet.allOf(IntentKind.class), List.of(), version, 0.5, status);
-        var standing = new StandingIntent(state.resolve("good"), _ -> List.of());
+        var standing = new EffectiveIntent(state.resolve("good"), _ -> List.of());
         source.start(declared -> {
             if (declared instanceof Declared.Whole whole) {
                 try {

@@ -6,15 +6,13 @@ import static org.awaitility.Awaitility.await;
 
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.enrolment.AuthorityFolder;
-import io.selvedge.enrolment.Decisions;
-import io.selvedge.enrolment.Inviting;
-import io.selvedge.enrolment.NodeEnrolment;
-import io.selvedge.enrolment.OfflineAuthority;
-import io.selvedge.enrolment.RootFolder;
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.trust.View;
-import io.selvedge.membership.ClusterPlane;
+import io.selvedge.enrollment.AuthorityFolder;
+import io.selvedge.enrollment.GrantIssuer;
+import io.selvedge.enrollment.InvitationIssuer;
+import io.selvedge.enrollment.NodeEnrolment;
+import io.selvedge.enrollment.OfflineAuthority;
+import io.selvedge.enrollment.RootFolder;
+import io.selvedge.membership.AkkaClusterManager;
 import io.selvedge.membership.ClusterSettings;
 import io.selvedge.membership.ClusterTimings;
 import io.selvedge.membership.TlsStores;
@@ -24,6 +22,8 @@ import io.selvedge.node.NodeAuthority;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.Faults;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,8 +47,8 @@ final class LoneCloud implements AutoCloseable {
     private final Map<Slot, SignedRecord> held = new ConcurrentHashMap<>();
     private final Identity identity;
     private final NodeAuthority authority;
-    private final ClusterPlane plane;
-    private final Inviting inviting;
+    private final AkkaClusterManager plane;
+    private final InvitationIssuer inviting;
 
     /** Enrols {@code node0} of the manifests in an empty folder, and starts it. */
     LoneCloud(Path folder, String manifests, Path kubeconfig) throws IOException {
@@ -101,17 +101,17 @@ final class LoneCloud implements AutoCloseable {
                         identity.grant().roles(),
                         TlsStores.in(settings.enrolment()));
         plane =
-                ClusterPlane.start(
+                AkkaClusterManager.start(
                         place, ClusterTimings.defaults(), () -> true, authority.tenant());
         plane.update(List.of(here));
-        Decisions running =
+        GrantIssuer running =
                 (_, decided) ->
-                        new Decisions.Published(
+                        new GrantIssuer.Published(
                                 await().atMost(Duration.ofMinutes(1))
                                         .until(() -> List.copyOf(held.values()), decided),
                                 List.of());
         inviting =
-                new Inviting(
+                new InvitationIssuer(
                         new NodeEnrolment(state, state.folder(), running),
                         List.of("127.0.0.1:" + port),
                         identity.grant().ikeKey());
@@ -135,7 +135,7 @@ final class LoneCloud implements AutoCloseable {
     }
 
     /** What an operator has there. */
-    Inviting inviting() {
+    InvitationIssuer inviting() {
         return inviting;
     }
 

@@ -8,11 +8,11 @@ import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.selvedge.actors.intent.Declared;
 import io.selvedge.actors.intent.IntentAssembly;
-import io.selvedge.actors.intent.IntentReading;
+import io.selvedge.actors.intent.IntentResult;
 import io.selvedge.actors.intent.LastGood;
-import io.selvedge.kube.model.Welcome;
+import io.selvedge.kube.model.JoinConfig;
 import io.selvedge.kube.operator.Operator;
-import io.selvedge.kube.status.AskedNodes;
+import io.selvedge.kube.status.NodePollResult;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IkeKey;
@@ -52,7 +52,7 @@ final class PlayedNodes implements Operator.Host {
     void hear(Declared declared) {
         if (declared instanceof Declared.Whole whole
                 && IntentAssembly.assemble("test", whole, LastGood.NOTHING)
-                        instanceof IntentReading.Loaded loaded) {
+                        instanceof IntentResult.Loaded loaded) {
             wanted = loaded.intent();
         }
     }
@@ -136,8 +136,8 @@ final class PlayedNodes implements Operator.Host {
     }
 
     @Override
-    public Welcome welcome(List<String> edges) {
-        return new Welcome(
+    public JoinConfig welcome(List<String> edges) {
+        return new JoinConfig(
                 "00",
                 "entrance",
                 "selvedge.io/beijing",
@@ -147,14 +147,14 @@ final class PlayedNodes implements Operator.Host {
     }
 
     @Override
-    public Map<String, AskedNodes.Told> ask() {
-        var told = new HashMap<String, AskedNodes.Told>();
+    public Map<String, NodePollResult.Told> ask() {
+        var told = new HashMap<String, NodePollResult.Told>();
         for (var pod : placed()) {
             var node = pod.getSpec().getNodeName();
             // One that was deleted answers until it has ended.
             told.put(
                     node,
-                    new AskedNodes.Told(
+                    new NodePollResult.Told(
                             pod.getStatus().getPhase().equals("Running") && !cut.contains(node),
                             true,
                             9,

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.selvedge.join.Entrance;
 import io.selvedge.join.Impostor;
+import io.selvedge.join.InvitationJoin;
+import io.selvedge.join.JoinEndpoint;
 import io.selvedge.join.JoinRefused;
-import io.selvedge.join.Joining;
 import io.selvedge.join.TokenJoining;
 import io.selvedge.manifests.IntentTexts;
 import io.selvedge.model.IpAddress;
@@ -125,7 +125,7 @@ class TokenEnrolmentIT {
                 .hasMessage("this token is of node2, and gets nothing for node3");
         var now = cloud.inviting().entrance();
         var former =
-                new Entrance(
+                new JoinEndpoint(
                         now.fabric(),
                         now.askAt(),
                         now.server(),
@@ -156,7 +156,7 @@ class TokenEnrolmentIT {
         join(tokenOf("node4"), "stolen");
         inviting.enrolment().revoke("node4");
         assertRefused(tokenOf("node4"), "node4 was revoked");
-        new Joining(
+        new InvitationJoin(
                         inviting.invite("node4", Duration.ofHours(1), Instant.now()),
                         folder.resolve("spare"))
                 .join();
@@ -202,7 +202,7 @@ class TokenEnrolmentIT {
     private static NodeGrant join(String token, String machine) throws IOException {
         var file = Files.writeString(folder.resolve(machine + ".token"), token);
         return new TokenJoining(
-                        Entrance.parse(cloud.inviting().entrance().text()),
+                        JoinEndpoint.parse(cloud.inviting().entrance().text()),
                         file,
                         folder.resolve(machine))
                 .join();

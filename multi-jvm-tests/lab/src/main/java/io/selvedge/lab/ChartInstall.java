@@ -3,8 +3,8 @@
 package io.selvedge.lab;
 
 import io.selvedge.actors.intent.IntentAssembly;
-import io.selvedge.command.ExitCode;
-import io.selvedge.command.OutputOption;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.OutputOption;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.Intent;
 import java.io.IOException;

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
-import io.selvedge.command.ExitCode;
+import io.selvedge.cli.support.ExitCode;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -5,10 +5,13 @@ package io.selvedge.lab;
 import io.selvedge.actors.intent.Declaration;
 import io.selvedge.actors.intent.Declaration.OfCommunity;
 import io.selvedge.actors.intent.Declaration.OfNode;
-import io.selvedge.actors.intent.IntentReading;
+import io.selvedge.actors.intent.IntentResult;
 import io.selvedge.actors.intent.Located;
-import io.selvedge.actors.intent.SourcePlace;
-import io.selvedge.command.ExitCode;
+import io.selvedge.actors.intent.SourceLocation;
+import io.selvedge.apply.ManifestLocation;
+import io.selvedge.apply.ManifestText;
+import io.selvedge.apply.ProposedChange;
+import io.selvedge.cli.support.ExitCode;
 import io.selvedge.manifests.FolderChange;
 import io.selvedge.manifests.FolderSnapshot;
 import io.selvedge.manifests.ManifestWriter;
@@ -17,9 +20,6 @@ import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Role;
-import io.selvedge.rollout.Draft;
-import io.selvedge.rollout.ManifestText;
-import io.selvedge.rollout.ManifestsPlace;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -40,10 +40,10 @@ import org.jspecify.annotations.Nullable;
  */
 record EdgeManifests(FolderSnapshot.Whole files, Intent intent) {
     /** As they are now. */
-    static EdgeManifests of(ManifestsPlace place) {
-        var standing = Draft.of(place, FolderChange.NONE);
+    static EdgeManifests of(ManifestLocation place) {
+        var standing = ProposedChange.of(place, FolderChange.NONE);
         if (standing.before() instanceof FolderSnapshot.Whole files
-                && standing.now() instanceof IntentReading.Loaded(var intent, _, _)) {
+                && standing.now() instanceof IntentResult.Loaded(var intent, _, _)) {
             return new EdgeManifests(files, intent);
         }
         throw new LabException("the manifests of this lab cannot be read; see: selvedge validate");
@@ -86,7 +86,7 @@ record EdgeManifests(FolderSnapshot.Whole files, Intent intent) {
         if (intent.nodes().containsKey(edge)) {
             return change;
         }
-        var place = new SourcePlace(edge + ".yaml", 1, 1, "");
+        var place = new SourceLocation(edge + ".yaml", 1, 1, "");
         var roles = new TreeSet<>(List.of(Role.EDGE));
         var pods = podCidrs();
         var node =
@@ -208,7 +208,7 @@ record EdgeManifests(FolderSnapshot.Whole files, Intent intent) {
     }
 
     private static String members(String text, OfCommunity was, OfCommunity is) {
-        var list = new WordList(text);
+        var list = new YamlListEditor(text);
         for (var member : was.members().reversed()) {
             list = is.members().contains(member) ? list : list.without(member.place());
         }

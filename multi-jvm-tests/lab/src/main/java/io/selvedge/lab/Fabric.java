@@ -3,7 +3,7 @@
 package io.selvedge.lab;
 
 import com.fasterxml.jackson.jr.ob.JSON;
-import io.selvedge.command.ExitCode;
+import io.selvedge.cli.support.ExitCode;
 import io.selvedge.model.Cidr;
 import java.io.IOException;
 import java.nio.file.Files;

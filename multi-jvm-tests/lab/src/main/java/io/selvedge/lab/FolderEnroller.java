@@ -2,19 +2,19 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
-import io.selvedge.actors.intent.IntentReading;
-import io.selvedge.enrolment.AuthorityFolder;
-import io.selvedge.enrolment.NodeEnrolment;
-import io.selvedge.enrolment.OfflineAuthority;
-import io.selvedge.enrolment.RootFolder;
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.record.Statement;
+import io.selvedge.actors.intent.IntentResult;
+import io.selvedge.enrollment.AuthorityFolder;
+import io.selvedge.enrollment.NodeEnrolment;
+import io.selvedge.enrollment.OfflineAuthority;
+import io.selvedge.enrollment.RootFolder;
 import io.selvedge.manifests.FolderIntent;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Role;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -56,9 +56,9 @@ final class FolderEnroller implements Enroller {
 
     static Intent intent(LabPaths paths) {
         return switch (new FolderIntent(paths.intent()).read()) {
-            case IntentReading.Loaded(var intent, _, _) -> intent;
-            case IntentReading.Refused(var errors) -> throw refused(errors);
-            case IntentReading.Unreadable(var reason) -> throw new LabException(reason);
+            case IntentResult.Loaded(var intent, _, _) -> intent;
+            case IntentResult.Refused(var errors) -> throw refused(errors);
+            case IntentResult.Unreadable(var reason) -> throw new LabException(reason);
         };
     }
 
@@ -117,7 +117,7 @@ final class FolderEnroller implements Enroller {
     private static List<Cidr> guarded(List<SignedRecord> published) {
         var guarded = new ArrayList<Cidr>();
         for (var record : published) {
-            if (record.statement().map(Statement::payload).orElse(null)
+            if (record.statement().map(DecodedRecord::payload).orElse(null)
                     instanceof FabricSettings settings) {
                 guarded.addAll(settings.clusterCidrs());
                 guarded.addAll(settings.serviceCidrs());

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
-import io.selvedge.command.ExitCode;
-import io.selvedge.rollout.ManifestsPlace;
+import io.selvedge.apply.ManifestLocation;
+import io.selvedge.cli.support.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -149,8 +149,8 @@ public final class Lab {
     }
 
     /** For what happens to its pods and machines. */
-    public Mishaps mishaps() {
-        return new Mishaps(paths, this);
+    public PodFaults mishaps() {
+        return new PodFaults(paths, this);
     }
 
     /** Each node's status, or null for those that do not answer. */
@@ -310,8 +310,8 @@ public final class Lab {
     }
 
     /** Where the lab's authority reads its manifests. */
-    ManifestsPlace manifests() {
-        return ManifestsPlace.of(paths.config(fabric.authority()));
+    ManifestLocation manifests() {
+        return ManifestLocation.of(paths.config(fabric.authority()));
     }
 
     /** The command that runs kubectl on its API server, as one who may do everything. */

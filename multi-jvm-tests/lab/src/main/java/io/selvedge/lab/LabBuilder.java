@@ -100,7 +100,7 @@ final class LabBuilder {
                 new ChartInstall(paths, lab).run(progress);
             } else if (source == NodeConfig.Intent.OPERATOR) {
                 LabKubernetes.of(paths, lab.fabric()).operate(paths, lab);
-                PlayedKubelet.start(paths, lab);
+                FakeKubelet.start(paths, lab);
             } else {
                 topology.nodes().forEach(node -> lab.process(node.name()).start());
             }

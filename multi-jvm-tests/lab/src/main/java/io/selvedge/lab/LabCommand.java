@@ -2,14 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
-import io.selvedge.command.CommandGroup;
-import io.selvedge.command.DoneAndNext;
-import io.selvedge.command.ExitCode;
-import io.selvedge.command.OutputOption;
-import io.selvedge.command.Span;
-import io.selvedge.rollout.Draft;
-import io.selvedge.rollout.Onlooker;
-import io.selvedge.rollout.Rollout;
+import io.selvedge.apply.ProposedChange;
+import io.selvedge.apply.Rollout;
+import io.selvedge.apply.RolloutObserver;
+import io.selvedge.cli.support.CommandGroup;
+import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.cli.support.DurationArgument;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.OutputOption;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,7 +28,7 @@ import picocli.CommandLine.Spec;
 /** The command line of the lab. Needs root. */
 @Command(
         name = "lab",
-        subcommands = {MishapCommands.Restart.class, MishapCommands.Reboot.class},
+        subcommands = {PodFaultCommands.Restart.class, PodFaultCommands.Reboot.class},
         description =
                 "A whole fabric on this machine, in network namespaces, to play with. Needs root.",
         footer = {
@@ -82,7 +82,7 @@ public final class LabCommand extends CommandGroup {
                             names = "--timeout",
                             defaultValue = "90s",
                             paramLabel = "TIME",
-                            converter = Span.Patience.class,
+                            converter = DurationArgument.Patience.class,
                             description =
                                     "Until all nodes have to carry (default: ${DEFAULT-VALUE}).")
                     Duration patience) {
@@ -216,7 +216,7 @@ public final class LabCommand extends CommandGroup {
                             names = "--timeout",
                             defaultValue = "60s",
                             paramLabel = "TIME",
-                            converter = Span.Patience.class,
+                            converter = DurationArgument.Patience.class,
                             description =
                                     "How long to wait; 0 for nobody (default: ${DEFAULT-VALUE}).")
                     Duration patience)
@@ -226,9 +226,12 @@ public final class LabCommand extends CommandGroup {
             lab.machinesFor(path);
         }
         var place = lab.manifests();
-        var draft = Draft.of(place, path, delete);
+        var draft = ProposedChange.of(place, path, delete);
         var outcome =
-                new Rollout(Onlooker.on(place.socket()), patience, spec.commandLine().getErr())
+                new Rollout(
+                                RolloutObserver.on(place.socket()),
+                                patience,
+                                spec.commandLine().getErr())
                         .make(draft);
         var next = new ArrayList<>(draft.edits());
         next.addAll(draft.notes());
@@ -260,7 +263,7 @@ public final class LabCommand extends CommandGroup {
                             names = "--timeout",
                             defaultValue = "90s",
                             paramLabel = "TIME",
-                            converter = Span.Patience.class,
+                            converter = DurationArgument.Patience.class,
                             description = "Until it has to carry (default: ${DEFAULT-VALUE}).")
                     Duration patience)
             throws IOException, InterruptedException {
@@ -376,7 +379,7 @@ public final class LabCommand extends CommandGroup {
     }
 
     int done(String done, String... next) {
-        DoneAndNext.print(spec.commandLine().getOut(), done, next);
+        CommandSummary.print(spec.commandLine().getOut(), done, next);
         return ExitCode.DONE.code();
     }
 }

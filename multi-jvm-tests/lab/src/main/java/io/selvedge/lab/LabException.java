@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
-import io.selvedge.command.CommandException;
-import io.selvedge.command.ExitCode;
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.ExitCode;
 import org.jspecify.annotations.Nullable;
 
 /** The lab cannot do what was asked; the message says why and what to do next. */

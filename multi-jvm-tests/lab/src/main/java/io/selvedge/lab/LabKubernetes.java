@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
-import io.selvedge.command.ExitCode;
+import io.selvedge.cli.support.ExitCode;
 import io.selvedge.lab.kubernetes.ClusterFolder;
 import io.selvedge.lab.kubernetes.ControlPlaneCommands;
 import io.selvedge.lab.kubernetes.KubernetesPrograms;

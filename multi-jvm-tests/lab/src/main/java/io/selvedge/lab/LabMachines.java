@@ -2,15 +2,15 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
+import io.selvedge.apply.ManifestLocation;
+import io.selvedge.apply.ProposedChange;
+import io.selvedge.apply.Rollout;
+import io.selvedge.apply.RolloutObserver;
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.enrolment.AuthorityFolder;
-import io.selvedge.enrolment.NodeEnrolment;
-import io.selvedge.enrolment.RunningAuthority;
+import io.selvedge.enrollment.AuthorityFolder;
+import io.selvedge.enrollment.NodeEnrolment;
+import io.selvedge.enrollment.RunningAuthority;
 import io.selvedge.manifests.FolderChange;
-import io.selvedge.rollout.Draft;
-import io.selvedge.rollout.ManifestsPlace;
-import io.selvedge.rollout.Onlooker;
-import io.selvedge.rollout.Rollout;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Writer;
@@ -29,7 +29,7 @@ final class LabMachines {
 
     private final LabPaths paths;
     private final Lab lab;
-    private final ManifestsPlace place;
+    private final ManifestLocation place;
     private final Progress progress;
 
     LabMachines(LabPaths paths, Lab lab, Progress progress) {
@@ -66,7 +66,7 @@ final class LabMachines {
 
         new LabNetwork(paths, topology).plug(node);
         progress.print("%s is plugged in at %s, as %s".formatted(name, site, node.address()));
-        progress.print(new Newcomer(paths, lab.fabric().authority(), name).join());
+        progress.print(new JoiningHost(paths, lab.fabric().authority(), name).join());
 
         NodeConfig.write(paths, name, NodeConfig.Intent.NOWHERE);
         new NodeProcess(paths, name).start();
@@ -144,10 +144,10 @@ final class LabMachines {
     /** Nobody is waited for: the machine that it is about is yet to come, or gone. */
     private void change(FolderChange change) throws IOException, InterruptedException {
         new Rollout(
-                        Onlooker.on(place.socket()),
+                        RolloutObserver.on(place.socket()),
                         Duration.ZERO,
                         new PrintWriter(Writer.nullWriter()))
-                .make(Draft.of(place, change));
+                .make(ProposedChange.of(place, change));
     }
 
     private void write(LabTopology topology) throws IOException {

@@ -3,8 +3,8 @@
 package io.selvedge.lab;
 
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.command.ExitCode;
-import io.selvedge.enrolment.AuthorityFolder;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.enrollment.AuthorityFolder;
 import io.selvedge.lab.kubernetes.ClusterFolder;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
-import io.selvedge.command.Table;
+import io.selvedge.cli.support.Table;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.Map;

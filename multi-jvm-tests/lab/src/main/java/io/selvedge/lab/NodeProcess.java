@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
-import io.selvedge.host.NodeMain;
-import io.selvedge.host.NodeProgram;
+import io.selvedge.cli.node.NodeMain;
+import io.selvedge.cli.node.NodeProgram;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.File;

@@ -5,7 +5,7 @@ package io.selvedge.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.selvedge.actors.intent.IntentReading;
+import io.selvedge.actors.intent.IntentResult;
 import io.selvedge.manifests.FolderIntent;
 import io.selvedge.manifests.FolderSnapshot;
 import io.selvedge.model.Cidr;
@@ -126,7 +126,7 @@ class EdgeManifestsTest {
 
     private Intent intent() {
         var reading = new FolderIntent(folder).read();
-        assertThat(reading).isInstanceOf(IntentReading.Loaded.class);
-        return ((IntentReading.Loaded) reading).intent();
+        assertThat(reading).isInstanceOf(IntentResult.Loaded.class);
+        return ((IntentResult.Loaded) reading).intent();
     }
 }

@@ -5,7 +5,7 @@ package io.selvedge.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.jr.ob.JSON;
-import io.selvedge.command.OutputOption;
+import io.selvedge.cli.support.OutputOption;
 import io.selvedge.node.testing.JsonSchemas;
 import java.io.IOException;
 import java.util.LinkedHashMap;

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim;
 
-import io.selvedge.sim.world.Code;
+import io.selvedge.sim.world.CodeUnderTest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,7 +15,7 @@ public final class BreakReport {
     private BreakReport() {}
 
     /** The lines of it: what broke, how to see it again, what happened, and a sequence diagram. */
-    public static List<String> of(Outcome.Failed failed, long seed, Code code) {
+    public static List<String> of(Outcome.Failed failed, long seed, CodeUnderTest code) {
         var traced = failed;
         if (failed.trace().isEmpty()
                 && Simulation.run(failed.scenario(), code, TRACED)
@@ -51,7 +51,7 @@ public final class BreakReport {
     static String version() {
         var properties = new Properties();
         try (var in =
-                BreakReport.class.getResourceAsStream("/io/selvedge/host/version.properties")) {
+                BreakReport.class.getResourceAsStream("/io/selvedge/cli/node/version.properties")) {
             if (in != null) {
                 properties.load(in);
             }

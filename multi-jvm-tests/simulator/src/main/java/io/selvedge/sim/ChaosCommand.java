@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim;
 
-import io.selvedge.command.ExitCode;
-import io.selvedge.sim.world.Code;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.sim.world.CodeUnderTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -92,9 +92,9 @@ public final class ChaosCommand implements Callable<Integer> {
         var told = failed;
         if (shrink) {
             print("shrinking");
-            told = Shrinker.shrink(failed, Code.SHIPPED, SHRINK_RUNS, this::print);
+            told = Shrinker.shrink(failed, CodeUnderTest.SHIPPED, SHRINK_RUNS, this::print);
         }
-        var lines = BreakReport.of(told, broken, Code.SHIPPED);
+        var lines = BreakReport.of(told, broken, CodeUnderTest.SHIPPED);
         var file = report == null ? Path.of("chaos-" + broken + ".md") : report;
         Files.write(file, lines);
         lines.stream().limit(shrink ? lines.size() : 5).forEach(out::println);

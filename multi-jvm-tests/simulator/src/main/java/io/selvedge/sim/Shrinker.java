@@ -3,9 +3,9 @@
 package io.selvedge.sim;
 
 import io.selvedge.sim.net.LinkFaults;
-import io.selvedge.sim.scenario.Act;
 import io.selvedge.sim.scenario.Scenario;
-import io.selvedge.sim.world.Code;
+import io.selvedge.sim.scenario.ScenarioEvent;
+import io.selvedge.sim.world.CodeUnderTest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -19,12 +19,13 @@ import org.jspecify.annotations.Nullable;
 public final class Shrinker {
     private static final long SHORTEST_MILLIS = 2_000;
 
-    private final Code code;
+    private final CodeUnderTest code;
     private final Consumer<String> progress;
     private Outcome.Failed failed;
     private int runsLeft;
 
-    private Shrinker(Outcome.Failed failed, Code code, int runs, Consumer<String> progress) {
+    private Shrinker(
+            Outcome.Failed failed, CodeUnderTest code, int runs, Consumer<String> progress) {
         this.failed = failed;
         this.code = code;
         this.runsLeft = runs;
@@ -38,7 +39,7 @@ public final class Shrinker {
      * @param progress told each step, in words
      */
     public static Outcome.Failed shrink(
-            Outcome.Failed failed, Code code, int runs, Consumer<String> progress) {
+            Outcome.Failed failed, CodeUnderTest code, int runs, Consumer<String> progress) {
         var shrinker = new Shrinker(failed, code, runs, progress);
         shrinker.calmLinks();
         shrinker.endEarly();
@@ -86,7 +87,7 @@ public final class Shrinker {
         }
     }
 
-    private List<Act> without(int from, int count) {
+    private List<ScenarioEvent> without(int from, int count) {
         var acts = new ArrayList<>(failed.scenario().acts());
         acts.subList(from, Math.min(acts.size(), from + count)).clear();
         return acts;

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim;
 
-import io.selvedge.command.ExitCode;
-import io.selvedge.command.OutputOption;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.OutputOption;
 import io.selvedge.sim.scale.Meter;
 import io.selvedge.sim.scale.ScaleRun;
 import io.selvedge.sim.scale.ScaleSettings;

@@ -7,12 +7,12 @@ import io.selvedge.sim.check.Invariants;
 import io.selvedge.sim.check.Liveness;
 import io.selvedge.sim.check.NameChecks;
 import io.selvedge.sim.check.ServiceChecks;
-import io.selvedge.sim.scenario.Act;
-import io.selvedge.sim.scenario.Draw;
 import io.selvedge.sim.scenario.Scenario;
-import io.selvedge.sim.world.Broken;
-import io.selvedge.sim.world.Code;
-import io.selvedge.sim.world.Director;
+import io.selvedge.sim.scenario.ScenarioEvent;
+import io.selvedge.sim.scenario.ScenarioGenerator;
+import io.selvedge.sim.world.CodeUnderTest;
+import io.selvedge.sim.world.InvariantViolation;
+import io.selvedge.sim.world.ScenarioRunner;
 import io.selvedge.sim.world.Trace;
 import io.selvedge.sim.world.World;
 import java.util.ArrayList;
@@ -59,16 +59,16 @@ public final class Simulation {
 
     private final Scenario scenario;
     private final World world;
-    private final Director director;
+    private final ScenarioRunner director;
     private final Liveness liveness;
     private final Trace trace;
     private final NameChecks names;
 
-    private Simulation(Scenario scenario, Code code, int traced) {
+    private Simulation(Scenario scenario, CodeUnderTest code, int traced) {
         this.scenario = scenario;
         this.trace = new Trace(traced);
         this.world = new World(scenario, code, trace);
-        this.director = new Director(world);
+        this.director = new ScenarioRunner(world);
         this.liveness = new Liveness(world);
         var invariants = new Invariants(world);
         this.names = invariants.names();
@@ -77,7 +77,7 @@ public final class Simulation {
 
     /** The world of a seed. */
     public static Outcome of(long seed) {
-        return run(Draw.scenario(seed), Code.SHIPPED, 0);
+        return run(ScenarioGenerator.scenario(seed), CodeUnderTest.SHIPPED, 0);
     }
 
     /**
@@ -85,13 +85,13 @@ public final class Simulation {
      *
      * @param traced how many lines of what happened are kept
      */
-    public static Outcome run(Scenario scenario, Code code, int traced) {
+    public static Outcome run(Scenario scenario, CodeUnderTest code, int traced) {
         var simulation = new Simulation(scenario, code, traced);
         LoggerFactory.getILoggerFactory(); // Until that is there, a context is lost.
         // What its nodes would log is in the trace; LogToStderr drops what is said here.
         try (var _ = MDC.putCloseable("simulated", "true")) {
             return simulation.run();
-        } catch (Broken broken) {
+        } catch (InvariantViolation broken) {
             return simulation.failed(broken.invariant(), broken.explanation());
         } catch (RuntimeException bug) {
             return simulation.failed("no exception", describe(bug));
@@ -119,7 +119,7 @@ public final class Simulation {
         await("lies are found out", FOUND_OUT_MAX_MILLIS, liveness::isTruthful);
         long bound = scenario.healLoss() < LOSSY ? EQUAL_MAX_MILLIS : EQUAL_MAX_LOSSY_MILLIS;
         if (scenario.acts().stream()
-                .anyMatch(act -> act instanceof Act.DiskFills full && full.node() == 0)) {
+                .anyMatch(act -> act instanceof ScenarioEvent.DiskFills full && full.node() == 0)) {
             bound +=
                     NodeCore.PUBLISH_AGAIN
                             .toMillis(); // what the authority's full disk did not take
@@ -154,7 +154,8 @@ public final class Simulation {
         var lacks = missing.get();
         while (lacks != null) {
             if (world.timeline().now() - from >= bound) {
-                throw new Broken(what, "after %d s still: %s".formatted(bound / 1_000, lacks));
+                throw new InvariantViolation(
+                        what, "after %d s still: %s".formatted(bound / 1_000, lacks));
             }
             runUntil(world.timeline().now() + POLL_MILLIS);
             lacks = missing.get();
@@ -173,7 +174,7 @@ public final class Simulation {
         long quiet = scenario.seed() % 10 == 0 ? QUIET_MILLIS : QUIET_BRIEFLY_MILLIS;
         while (world.timeline().now() - quietSince < quiet) {
             if (quietSince - from > SETTLED_MAX_MILLIS) {
-                throw new Broken(
+                throw new InvariantViolation(
                         "quiet when nothing changes",
                         "operations go on and on, or: " + liveness.doPodsReach());
             }

@@ -32,7 +32,7 @@ public final class Killers {
         run(
                 LauncherDiscoveryRequestBuilder.request()
                         .selectors(
-                                selectPackage("io.selvedge.fabric"),
+                                selectPackage("io.selvedge.replication"),
                                 selectPackage("io.selvedge.plan"),
                                 selectPackage("io.selvedge.paths"),
                                 selectPackage("io.selvedge.node.core"))

@@ -2,9 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim;
 
-import io.selvedge.fabric.node.FabricEffect;
-import io.selvedge.fabric.record.Statement;
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Header;
 import io.selvedge.model.Payload;
@@ -14,7 +11,10 @@ import io.selvedge.model.Subject;
 import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.Planned;
-import io.selvedge.sim.world.Code;
+import io.selvedge.replication.node.FabricEffect;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.trust.View;
+import io.selvedge.sim.world.CodeUnderTest;
 import io.selvedge.sim.world.SimNode;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -30,12 +30,12 @@ final class BrokenCode {
     private BrokenCode() {}
 
     /** Plans from other statements than those that the node believes. */
-    private interface OtherBelief extends Code {
-        List<Statement> twist(List<Statement> held, RecordKey authority);
+    private interface OtherBelief extends CodeUnderTest {
+        List<DecodedRecord> twist(List<DecodedRecord> held, RecordKey authority);
 
         @Override
         default Function<View, Plan> planner(SimNode node) {
-            var right = Code.super.planner(node);
+            var right = CodeUnderTest.super.planner(node);
             return _ -> {
                 var held = node.held().statements();
                 var authority =
@@ -51,17 +51,17 @@ final class BrokenCode {
     }
 
     /** Changes the plan that the right code makes. */
-    private interface OtherPlan extends Code {
+    private interface OtherPlan extends CodeUnderTest {
         Plan twist(Plan plan);
 
         @Override
         default Function<View, Plan> planner(SimNode node) {
-            return Code.super.planner(node).andThen(this::twist);
+            return CodeUnderTest.super.planner(node).andThen(this::twist);
         }
     }
 
     /** Changes the order of what is to be done. */
-    private interface OtherOrder extends Code {
+    private interface OtherOrder extends CodeUnderTest {
         Predicate<FabricEffect> first();
 
         @Override
@@ -74,8 +74,8 @@ final class BrokenCode {
     }
 
     /** And goes by what it once held, though the grant is let go as soon as its key is revoked. */
-    static Code thatForgetsRevocations() {
-        var onceHeld = new HashMap<Slot, Statement>();
+    static CodeUnderTest thatForgetsRevocations() {
+        var onceHeld = new HashMap<Slot, DecodedRecord>();
         return (OtherBelief)
                 (held, _) -> {
                     held.stream()
@@ -91,7 +91,7 @@ final class BrokenCode {
         return new Slot(header.scope(), header.type(), header.subject(), header.writer());
     }
 
-    static Code thatLetsEverybodyPass() {
+    static CodeUnderTest thatLetsEverybodyPass() {
         return (OtherPlan)
                 plan -> {
                     if (plan.filter().isEmpty()) {
@@ -110,10 +110,10 @@ final class BrokenCode {
     }
 
     /** Takes the highest grant of a node for the authority's, whoever wrote it. */
-    static Code thatTrustsAnyGrant() {
+    static CodeUnderTest thatTrustsAnyGrant() {
         return (OtherBelief)
                 (held, authority) -> {
-                    var grants = new TreeMap<Subject, Statement>();
+                    var grants = new TreeMap<Subject, DecodedRecord>();
                     held.stream()
                             .filter(each -> each.payload() instanceof Payload.NodeGrant)
                             .sorted(Comparator.comparing(each -> each.header().version()))
@@ -127,8 +127,8 @@ final class BrokenCode {
                 };
     }
 
-    static Code thatTrustsAnySignature() {
-        return new Code() {
+    static CodeUnderTest thatTrustsAnySignature() {
+        return new CodeUnderTest() {
             @Override
             public boolean trustsAnySignature() {
                 return true;
@@ -136,7 +136,7 @@ final class BrokenCode {
         };
     }
 
-    static Code thatLeavesRoutesOpen() {
+    static CodeUnderTest thatLeavesRoutesOpen() {
         return (OtherPlan)
                 plan -> {
                     var ip = new TreeMap<>(plan.ip());
@@ -154,12 +154,12 @@ final class BrokenCode {
                 };
     }
 
-    static Code thatInstallsNoFilter() {
+    static CodeUnderTest thatInstallsNoFilter() {
         return (OtherPlan) plan -> withFilter(plan, new TreeMap<>());
     }
 
-    static Code thatStoresNothing() {
-        return new Code() {
+    static CodeUnderTest thatStoresNothing() {
+        return new CodeUnderTest() {
             @Override
             public boolean keepsRecords() {
                 return false;
@@ -167,8 +167,8 @@ final class BrokenCode {
         };
     }
 
-    static Code thatReservesNothing() {
-        return new Code() {
+    static CodeUnderTest thatReservesNothing() {
+        return new CodeUnderTest() {
             @Override
             public boolean keepsReservations() {
                 return false;
@@ -176,12 +176,12 @@ final class BrokenCode {
         };
     }
 
-    static Code thatSendsBeforeItStores() {
+    static CodeUnderTest thatSendsBeforeItStores() {
         return (OtherOrder) () -> FabricEffect.Send.class::isInstance;
     }
 
-    static Code thatTellsNobody() {
-        return new Code() {
+    static CodeUnderTest thatTellsNobody() {
+        return new CodeUnderTest() {
             @Override
             public boolean does(FabricEffect effect) {
                 return !(effect instanceof FabricEffect.Send);
@@ -189,9 +189,9 @@ final class BrokenCode {
         };
     }
 
-    private static Statement by(RecordKey writer, Statement said) {
+    private static DecodedRecord by(RecordKey writer, DecodedRecord said) {
         var header = said.header();
-        return new Statement(
+        return new DecodedRecord(
                 new Header(
                         header.type(),
                         header.subject(),

@@ -5,12 +5,12 @@ package io.selvedge.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.sim.net.LinkFaults;
-import io.selvedge.sim.scenario.Act;
-import io.selvedge.sim.scenario.Act.Misuse;
 import io.selvedge.sim.scenario.Member;
 import io.selvedge.sim.scenario.Scenario;
-import io.selvedge.sim.scenario.SitePlace;
-import io.selvedge.sim.world.Code;
+import io.selvedge.sim.scenario.ScenarioEvent;
+import io.selvedge.sim.scenario.ScenarioEvent.Misuse;
+import io.selvedge.sim.scenario.SiteSpec;
+import io.selvedge.sim.world.CodeUnderTest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -36,12 +36,12 @@ class BrokenCodeTest {
                 of(
                         "no revoked key is used",
                         BrokenCode.thatForgetsRevocations(),
-                        world(new Act.Removed(10_000, 2))),
+                        world(new ScenarioEvent.Removed(10_000, 2))),
                 of("no path between strangers", BrokenCode.thatLetsEverybodyPass(), world()),
                 of(
                         "no plan from what is not believed",
                         BrokenCode.thatTrustsAnyGrant(),
-                        world(new Act.Misuses(10_000, 1, Misuse.SELF_GRANT))),
+                        world(new ScenarioEvent.Misuses(10_000, 1, Misuse.SELF_GRANT))),
                 of(
                         "no plan from what is not authentic",
                         BrokenCode.thatTrustsAnySignature(),
@@ -51,26 +51,29 @@ class BrokenCodeTest {
                 of(
                         "nothing regresses",
                         BrokenCode.thatStoresNothing(),
-                        world(new Act.Crash(10_000, 1, 1, false), new Act.Start(11_000, 1))),
+                        world(
+                                new ScenarioEvent.Crash(10_000, 1, 1, false),
+                                new ScenarioEvent.Start(11_000, 1))),
                 of(
                         "no version twice",
                         BrokenCode.thatReservesNothing(),
                         world(
-                                new Act.Crash(10_000, 1, 1, false),
-                                new Act.DiskRots(11_000, 1, 200),
-                                new Act.Moves(11_500, 1),
-                                new Act.Start(12_000, 1))),
+                                new ScenarioEvent.Crash(10_000, 1, 1, false),
+                                new ScenarioEvent.DiskRots(11_000, 1, 200),
+                                new ScenarioEvent.Moves(11_500, 1),
+                                new ScenarioEvent.Start(12_000, 1))),
                 of(
                         "nothing is told before it rests on disk",
                         BrokenCode.thatSendsBeforeItStores(),
-                        world(new Act.Moves(10_000, 1))),
+                        world(new ScenarioEvent.Moves(10_000, 1))),
                 of("records become equal", BrokenCode.thatTellsNobody(), world()));
     }
 
     @ParameterizedTest(name = "{0} ({index})")
     @MethodSource("broken")
-    void isCaught(String invariant, Code code, Scenario scenario) {
-        assertThat(Simulation.run(scenario, Code.SHIPPED, 0)).isInstanceOf(Outcome.Held.class);
+    void isCaught(String invariant, CodeUnderTest code, Scenario scenario) {
+        assertThat(Simulation.run(scenario, CodeUnderTest.SHIPPED, 0))
+                .isInstanceOf(Outcome.Held.class);
 
         var outcome = Simulation.run(scenario, code, 0);
 
@@ -81,12 +84,12 @@ class BrokenCodeTest {
     @Test
     void whatBreaksIsMadeShort() {
         var acts = new ArrayList<>(List.of(moves()));
-        var misuse = new Act.Misuses(10_000, 1, Misuse.SELF_GRANT);
+        var misuse = new ScenarioEvent.Misuses(10_000, 1, Misuse.SELF_GRANT);
         acts.add(misuse);
-        acts.add(new Act.Joins(13_000, 0, 3));
-        acts.add(new Act.ClockJumps(14_000, 1, 60_000));
+        acts.add(new ScenarioEvent.Joins(13_000, 0, 3));
+        acts.add(new ScenarioEvent.ClockJumps(14_000, 1, 60_000));
         var code = BrokenCode.thatTrustsAnyGrant();
-        var scenario = world(acts.toArray(Act[]::new)).withLinks(DOUBLING, 0.02);
+        var scenario = world(acts.toArray(ScenarioEvent[]::new)).withLinks(DOUBLING, 0.02);
         var failed = (Outcome.Failed) Simulation.run(scenario, code, 0);
 
         var steps = new ArrayList<String>();
@@ -105,20 +108,17 @@ class BrokenCodeTest {
                 .anyMatch(line -> line.contains("Misuses["));
     }
 
-    private static Arguments of(String invariant, Code code, Scenario scenario) {
+    private static Arguments of(String invariant, CodeUnderTest code, Scenario scenario) {
         return Arguments.of(invariant, code, scenario);
     }
 
     /** A connector, two nodes of one site, and one behind a NAT that talks to the second. */
-    static Scenario world(Act... acts) {
+    static Scenario world(ScenarioEvent... acts) {
         SortedSet<Integer> pair = new TreeSet<>(Set.of(2, 3));
         SortedSet<Integer> siteMates = new TreeSet<>(Set.of(1, 2));
         return new Scenario(
                 1,
-                List.of(
-                        new SitePlace(0, false),
-                        new SitePlace(0, false),
-                        new SitePlace(60_000, true)),
+                List.of(new SiteSpec(0, false), new SiteSpec(0, false), new SiteSpec(60_000, true)),
                 List.of(
                         new Member(0, true, 0),
                         new Member(1, false, 500),
@@ -132,11 +132,11 @@ class BrokenCodeTest {
     }
 
     /** Much news, so that much of it is corrupt. */
-    private static Act[] moves() {
-        var acts = new ArrayList<Act>();
+    private static ScenarioEvent[] moves() {
+        var acts = new ArrayList<ScenarioEvent>();
         for (int i = 0; i < 10; i++) {
-            acts.add(new Act.Moves(6_000 + 500L * i, 1 + i % 3));
+            acts.add(new ScenarioEvent.Moves(6_000 + 500L * i, 1 + i % 3));
         }
-        return acts.toArray(Act[]::new);
+        return acts.toArray(ScenarioEvent[]::new);
     }
 }

@@ -5,9 +5,9 @@ package io.selvedge.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.sim.check.Invariants;
-import io.selvedge.sim.scenario.Act;
-import io.selvedge.sim.world.Code;
-import io.selvedge.sim.world.Director;
+import io.selvedge.sim.scenario.ScenarioEvent;
+import io.selvedge.sim.world.CodeUnderTest;
+import io.selvedge.sim.world.ScenarioRunner;
 import io.selvedge.sim.world.Trace;
 import io.selvedge.sim.world.World;
 import java.util.List;
@@ -24,19 +24,19 @@ class RekeyingTest {
                     BrokenCodeTest.world(
                                     IntStream.range(0, 8)
                                             .mapToObj(i ->
-                                                    new Act.Rekeys(
+                                                    new ScenarioEvent.Rekeys(
                                                             CALM + 1 + 1_700L * i,
                                                             i / 2,
                                                             i % 2 == 0))
-                                            .toArray(Act[]::new))
+                                            .toArray(ScenarioEvent[]::new))
                             .until(END),
-                    Code.SHIPPED,
+                    CodeUnderTest.SHIPPED,
                     new Trace(0));
 
     @Test
     void noPathChanges() {
         world.witness(new Invariants(world));
-        new Director(world).begin();
+        new ScenarioRunner(world).begin();
         while (world.step(CALM)) {
             // tunnels come
         }

@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.IpAddress;
 import io.selvedge.sim.check.Invariants;
 import io.selvedge.sim.check.ServiceChecks;
-import io.selvedge.sim.scenario.Act;
-import io.selvedge.sim.world.Code;
-import io.selvedge.sim.world.Director;
+import io.selvedge.sim.scenario.ScenarioEvent;
+import io.selvedge.sim.world.CodeUnderTest;
+import io.selvedge.sim.world.ScenarioRunner;
 import io.selvedge.sim.world.Trace;
 import io.selvedge.sim.world.World;
 import java.util.List;
@@ -25,23 +25,23 @@ class ServicesInACutTest {
     private final World world =
             new World(
                     BrokenCodeTest.world(
-                                    new Act.PodStarts(5_000, 2, SERVICE),
-                                    new Act.Isolate(20_000, 0),
-                                    new Act.Crash(30_000, 2, 1, true),
-                                    new Act.PodStarts(
+                                    new ScenarioEvent.PodStarts(5_000, 2, SERVICE),
+                                    new ScenarioEvent.Isolate(20_000, 0),
+                                    new ScenarioEvent.Crash(30_000, 2, 1, true),
+                                    new ScenarioEvent.PodStarts(
                                             30_001, 2, SERVICE), // the step at which it crashes
-                                    new Act.Start(31_000, 2),
-                                    new Act.PodEnds(70_000, 2, SERVICE),
-                                    new Act.PodStarts(80_000, 1, SERVICE),
-                                    new Act.Rejoin(120_000, 0))
+                                    new ScenarioEvent.Start(31_000, 2),
+                                    new ScenarioEvent.PodEnds(70_000, 2, SERVICE),
+                                    new ScenarioEvent.PodStarts(80_000, 1, SERVICE),
+                                    new ScenarioEvent.Rejoin(120_000, 0))
                             .until(200_000),
-                    Code.SHIPPED,
+                    CodeUnderTest.SHIPPED,
                     new Trace(0));
 
     @Test
     void throughARebootAnEndAndAMoveAndWithoutAGapWhenItIsBack() {
         world.witness(new Invariants(world));
-        new Director(world).begin();
+        new ScenarioRunner(world).begin();
 
         var before = leadsToThePodOf(1, 2, 20_000);
         assertThat(leadsToThePodOf(1, 2, 46_000)).isNotEqualTo(before);

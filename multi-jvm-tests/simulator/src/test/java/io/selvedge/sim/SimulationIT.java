@@ -4,8 +4,8 @@ package io.selvedge.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.sim.scenario.Draw;
-import io.selvedge.sim.world.Code;
+import io.selvedge.sim.scenario.ScenarioGenerator;
+import io.selvedge.sim.world.CodeUnderTest;
 import io.selvedge.testkit.TestRun;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -56,7 +56,8 @@ class SimulationIT {
     @Test
     void nobodyLosesAConnectionWhereNothingGoesWrong() throws IOException {
         for (long seed = 1; seed <= CALM; seed++) {
-            if (Simulation.run(Draw.calm(seed), Code.SHIPPED, 0) instanceof Outcome.Failed failed) {
+            if (Simulation.run(ScenarioGenerator.calm(seed), CodeUnderTest.SHIPPED, 0)
+                    instanceof Outcome.Failed failed) {
                 assertNothingBroke(failed);
             }
         }
@@ -76,8 +77,8 @@ class SimulationIT {
         }
         long seed = failed.scenario().seed();
         print("seed " + seed + " broke: " + failed.invariant());
-        var shrunk = Shrinker.shrink(failed, Code.SHIPPED, SHRINK_RUNS, _ -> {});
-        var report = BreakReport.of(shrunk, seed, Code.SHIPPED);
+        var shrunk = Shrinker.shrink(failed, CodeUnderTest.SHIPPED, SHRINK_RUNS, _ -> {});
+        var report = BreakReport.of(shrunk, seed, CodeUnderTest.SHIPPED);
         var target = Files.createDirectories(Path.of("target"));
         Files.write(target.resolve("chaos-" + seed + ".md"), report);
         throw new AssertionError(String.join("\n", report));

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.bench.Figure.Unit;
-import io.selvedge.command.ExitCode;
+import io.selvedge.bench.Measurement.Unit;
+import io.selvedge.cli.support.ExitCode;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Exec;
 import io.selvedge.lab.Interruptible;
@@ -64,7 +64,7 @@ record AnswerTimes(Path manifests, Progress progress) implements Benchmark {
                     "-version");
 
     @Override
-    public List<Figure> measure(Checkout build) {
+    public List<Measurement> measure(Checkout build) {
         try {
             build.selvedge("lab", "--lab", LAB, "up", "-f", manifests.toString());
             if (!Await.until(Duration.ofMinutes(2), () -> answers(build))) {
@@ -93,7 +93,7 @@ record AnswerTimes(Path manifests, Progress progress) implements Benchmark {
         }
     }
 
-    private static List<Figure> medians(Checkout build, List<Typed> questions) {
+    private static List<Measurement> medians(Checkout build, List<Typed> questions) {
         return new Series(
                         build.name(),
                         Stream.generate(() -> ask(build, questions)).limit(TIMES).toList())
@@ -110,14 +110,14 @@ record AnswerTimes(Path manifests, Progress progress) implements Benchmark {
         }
     }
 
-    private static List<Figure> ask(Checkout build, List<Typed> questions) {
-        var figures = new ArrayList<Figure>();
+    private static List<Measurement> ask(Checkout build, List<Typed> questions) {
+        var figures = new ArrayList<Measurement>();
         double jvm = seconds(() -> Exec.run(JVM, ""));
-        figures.add(new Figure("jvm", "a JVM that begins and ends", Unit.SECONDS, jvm));
+        figures.add(new Measurement("jvm", "a JVM that begins and ends", Unit.SECONDS, jvm));
         for (var question : questions) {
             double whole = seconds(() -> ask(build, question));
             var beyond = "  beyond that, %s: %s".formatted(question.when(), question.line());
-            figures.add(new Figure(question.id(), beyond, Unit.SECONDS, whole - jvm));
+            figures.add(new Measurement(question.id(), beyond, Unit.SECONDS, whole - jvm));
         }
         return figures;
     }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.command.CommandGroup;
+import io.selvedge.cli.support.CommandGroup;
 import picocli.CommandLine.Command;
 
 /** {@code selvedge bench}: measures what this build costs. */

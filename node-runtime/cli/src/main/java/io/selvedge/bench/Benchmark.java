@@ -7,5 +7,5 @@ import java.util.List;
 /** Measures a build once. Every measurement tells the same quantities, in the same order. */
 public interface Benchmark {
     /** Works the build by its launcher, for the layout of its classes is not known. */
-    List<Figure> measure(Checkout build);
+    List<Measurement> measure(Checkout build);
 }

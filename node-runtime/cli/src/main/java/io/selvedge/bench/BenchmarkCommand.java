@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.command.ExitCode;
-import io.selvedge.command.OutputOption;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.OutputOption;
 import io.selvedge.lab.Interruptible;
 import io.selvedge.lab.Progress;
 import java.util.concurrent.Callable;

@@ -12,11 +12,11 @@ import akka.cluster.JoinConfigCompatChecker$;
 import akka.pattern.Patterns;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.lab.Await;
+import io.selvedge.membership.AkkaClusterManager;
+import io.selvedge.membership.AkkaHost;
+import io.selvedge.membership.ClusterComponent;
 import io.selvedge.membership.ClusterConfig;
-import io.selvedge.membership.ClusterPlane;
 import io.selvedge.membership.ClusterSettings;
-import io.selvedge.membership.Host;
-import io.selvedge.membership.Tenant;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Payload.NodeGrant;
@@ -43,17 +43,18 @@ record ClusterFlooder(NodeSettings settings, NodeGrant self, NodeGrant connector
         }
         var config =
                 ClusterConfig.render(
-                        ClusterSettings.of(self, settings.clusterPort(), stores), Tenant.NONE);
+                        ClusterSettings.of(self, settings.clusterPort(), stores),
+                        ClusterComponent.NONE);
         var system =
                 ActorSystem.create(
-                        ClusterPlane.SYSTEM,
+                        AkkaClusterManager.SYSTEM,
                         ConfigFactory.parseString("akka { loglevel = OFF, stdout-loglevel = OFF }")
                                 .withFallback(config));
         var there =
                 new Address(
                         "akka",
-                        ClusterPlane.SYSTEM,
-                        Host.of(connector.fabricAddress()),
+                        AkkaClusterManager.SYSTEM,
+                        AkkaHost.of(connector.fabricAddress()),
                         settings.clusterPort());
         var to =
                 system.actorSelection(

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.bench.Figure.Unit;
+import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.lab.LabException;
 import io.selvedge.socket.LineServer;
 import java.io.IOException;
@@ -17,7 +17,7 @@ record CommandStart() implements Benchmark {
             """;
 
     @Override
-    public List<Figure> measure(Checkout build) {
+    public List<Measurement> measure(Checkout build) {
         try {
             var folder = Files.createTempDirectory("selvedge-start-");
             var socket = folder.resolve("node.sock");
@@ -34,10 +34,10 @@ record CommandStart() implements Benchmark {
         }
     }
 
-    private static Figure time(Checkout build, String... command) {
+    private static Measurement time(Checkout build, String... command) {
         long start = System.nanoTime();
         build.selvedge(command);
         double seconds = (System.nanoTime() - start) / 1e9;
-        return new Figure(command[0], "selvedge " + command[0], Unit.SECONDS, seconds);
+        return new Measurement(command[0], "selvedge " + command[0], Unit.SECONDS, seconds);
     }
 }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.command.Table;
+import io.selvedge.cli.support.Table;
 import io.selvedge.lab.Progress;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -25,8 +25,8 @@ record Comparison(Series current, @Nullable Series former) {
             @Nullable Checkout former,
             int rounds,
             Progress progress) {
-        var ofCurrent = new ArrayList<List<Figure>>();
-        var ofFormer = new ArrayList<List<Figure>>();
+        var ofCurrent = new ArrayList<List<Measurement>>();
+        var ofFormer = new ArrayList<List<Measurement>>();
         for (int round = 1; round <= rounds; round++) {
             if (former != null) {
                 progress.print("round %d of %d: %s".formatted(round, rounds, former.name()));

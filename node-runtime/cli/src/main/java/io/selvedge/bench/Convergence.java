@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.bench.Figure.Unit;
+import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Exec;
 import io.selvedge.lab.Interruptible;
@@ -32,7 +32,7 @@ record Convergence(int edges, int busy, Progress progress) implements Benchmark 
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
     @Override
-    public List<Figure> measure(Checkout build) {
+    public List<Measurement> measure(Checkout build) {
         try {
             var manifests = Files.createTempDirectory("selvedge-converge-");
             try {
@@ -46,7 +46,7 @@ record Convergence(int edges, int busy, Progress progress) implements Benchmark 
         }
     }
 
-    private Figure besideLoops(Checkout build, Path manifests) {
+    private Measurement besideLoops(Checkout build, Path manifests) {
         try (var _ = new BusyLoops(busy)) {
             return time(build, manifests);
         } finally {
@@ -55,7 +55,7 @@ record Convergence(int edges, int busy, Progress progress) implements Benchmark 
         }
     }
 
-    private Figure time(Checkout build, Path manifests) {
+    private Measurement time(Checkout build, Path manifests) {
         var up =
                 Thread.ofVirtual()
                         .start(() -> {
@@ -98,7 +98,7 @@ record Convergence(int edges, int busy, Progress progress) implements Benchmark 
         }
         double seconds = since(start);
         up.interrupt();
-        return new Figure(
+        return new Measurement(
                 "quiet",
                 "all pods answer",
                 answered.size() < pairs ? Unit.SECONDS_AT_LEAST : Unit.SECONDS,

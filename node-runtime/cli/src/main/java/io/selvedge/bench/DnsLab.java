@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.bench.Figure.Unit;
+import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.dns.message.DnsQuery;
 import io.selvedge.dns.message.DnsResponse;
 import io.selvedge.dns.message.DnsType;
@@ -40,7 +40,7 @@ import java.util.stream.IntStream;
  */
 record DnsLab(Progress progress) implements Benchmark {
     private static final String EDGE = "edge1";
-    private static final ServiceCrowd CROWD = new ServiceCrowd(10_000);
+    private static final SyntheticServices CROWD = new SyntheticServices(10_000);
     private static final InetSocketAddress OURS = new InetSocketAddress("169.254.25.10", 53);
     private static final int ROUNDS = 5;
     private static final int SECONDS = 3;
@@ -48,13 +48,13 @@ record DnsLab(Progress progress) implements Benchmark {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 
     @Override
-    public List<Figure> measure(Checkout build) {
+    public List<Measurement> measure(Checkout build) {
         try {
             var programs = KubernetesPrograms.find(build.file("."), "coredns");
             var lab = ServiceLab.up(build, 0, progress);
             lab.mishaps().switchOff("edge2");
             lab.process("cloud1").kill();
-            try (var edge = new ServedEdge(lab)) {
+            try (var edge = new EdgeUnderTest(lab)) {
                 return measure(lab, edge, programs);
             }
         } catch (IOException | KubernetesPrograms.Unavailable failed) {
@@ -64,15 +64,15 @@ record DnsLab(Progress progress) implements Benchmark {
         }
     }
 
-    private List<Figure> measure(Lab lab, ServedEdge edge, KubernetesPrograms programs)
+    private List<Measurement> measure(Lab lab, EdgeUnderTest edge, KubernetesPrograms programs)
             throws IOException {
-        var figures = new ArrayList<Figure>();
-        Consumer<Figure> found =
+        var figures = new ArrayList<Measurement>();
+        Consumer<Measurement> found =
                 figure -> {
                     figures.add(figure);
                     progress.print(figure.words() + ": " + figure.text());
                 };
-        found.accept(start(lab, edge, new ServiceCrowd(100)));
+        found.accept(start(lab, edge, new SyntheticServices(100)));
         var options =
                 Files.writeString(
                         lab.files().resolve("nodes").resolve(EDGE).resolve("pod.jvmoptions"),
@@ -102,25 +102,27 @@ record DnsLab(Progress progress) implements Benchmark {
             contest(servers.subList(0, 2), "tcp").forEach(found);
             latencies(List.of(servers.getFirst(), servers.get(2))).forEach(found);
             found.accept(
-                    new Figure(
+                    new Measurement(
                             "corednsRss",
                             "memory of CoreDNS",
                             Unit.BYTES,
                             (double) servers.get(1).process().bytes("VmRSS")));
         }
         found.accept(
-                new Figure(
+                new Measurement(
                         "busyRss",
                         "memory of the edge just then",
                         Unit.BYTES,
                         (double) edge.processes().jvm().bytes("VmRSS")));
         double with = edge.settledRss();
-        found.accept(new Figure("rss", "  a minute later", Unit.BYTES, with));
-        found.accept(new Figure("moreRss", "  more than without DNS", Unit.BYTES, with - without));
+        found.accept(new Measurement("rss", "  a minute later", Unit.BYTES, with));
+        found.accept(
+                new Measurement("moreRss", "  more than without DNS", Unit.BYTES, with - without));
         return figures;
     }
 
-    private static Figure start(Lab lab, ServedEdge edge, ServiceCrowd crowd) throws IOException {
+    private static Measurement start(Lab lab, EdgeUnderTest edge, SyntheticServices crowd)
+            throws IOException {
         edge.stop().learn(crowd);
         int last = crowd.size() - 1;
         var query =
@@ -136,7 +138,7 @@ record DnsLab(Progress progress) implements Benchmark {
             long start = System.nanoTime();
             lab.process(EDGE).start();
             if (!Await.until(
-                    PATIENCE, () -> ServiceCrowd.clusterIp(last).equals(ask(socket, query)))) {
+                    PATIENCE, () -> SyntheticServices.clusterIp(last).equals(ask(socket, query)))) {
                 throw new LabException(EDGE + " does not answer for " + name(last));
             }
             return crowd.seconds(
@@ -163,12 +165,12 @@ record DnsLab(Progress progress) implements Benchmark {
         return answers.getFirst().value();
     }
 
-    private static List<Figure> contest(List<DnsPerf> servers, String mode) {
+    private static List<Measurement> contest(List<DnsPerf> servers, String mode) {
         return inTurns(
                 servers,
                 each -> each.perCpuSecond(mode, SECONDS),
                 (server, rate) ->
-                        new Figure(
+                        new Measurement(
                                 server + "_" + mode,
                                 "%s by %s, queries for a second of processor time"
                                         .formatted(server, mode.toUpperCase(Locale.ROOT)),
@@ -176,12 +178,12 @@ record DnsLab(Progress progress) implements Benchmark {
                                 rate));
     }
 
-    private static List<Figure> latencies(List<DnsPerf> servers) {
+    private static List<Measurement> latencies(List<DnsPerf> servers) {
         return inTurns(
                 servers,
                 each -> each.p99(RATE, SECONDS),
                 (server, p99) ->
-                        new Figure(
+                        new Measurement(
                                 server + "_p99",
                                 "%s, p99 at %d queries a second".formatted(server, RATE),
                                 Unit.SECONDS,
@@ -189,10 +191,10 @@ record DnsLab(Progress progress) implements Benchmark {
     }
 
     /** The median of each; the first round warms caches and compilers. */
-    private static List<Figure> inTurns(
+    private static List<Measurement> inTurns(
             List<DnsPerf> servers,
             ToDoubleFunction<DnsPerf> turn,
-            BiFunction<String, Double, Figure> figure) {
+            BiFunction<String, Double, Measurement> figure) {
         var seen = new LinkedHashMap<String, List<Double>>();
         for (int round = 0; round <= ROUNDS; round++) {
             servers.forEach(each ->
@@ -297,6 +299,6 @@ server:
     }
 
     private static String record(int service) {
-        return name(service) + " 30 A " + ServiceCrowd.clusterIp(service);
+        return name(service) + " 30 A " + SyntheticServices.clusterIp(service);
     }
 }

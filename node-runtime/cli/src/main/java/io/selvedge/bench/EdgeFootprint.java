@@ -3,7 +3,7 @@
 package io.selvedge.bench;
 
 import com.fasterxml.jackson.jr.ob.JSON;
-import io.selvedge.bench.Figure.Unit;
+import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Interruptible;
 import io.selvedge.lab.LabException;
@@ -31,7 +31,7 @@ record EdgeFootprint(Path manifests, Progress progress) implements Benchmark {
     private static final Duration WATCHED = Duration.ofMinutes(1);
 
     @Override
-    public List<Figure> measure(Checkout build) {
+    public List<Measurement> measure(Checkout build) {
         try {
             lab(build, "up", "-f", manifests.toString());
             var edge = edge(lab(build, "status", "-o", "json"));
@@ -44,7 +44,7 @@ record EdgeFootprint(Path manifests, Progress progress) implements Benchmark {
         }
     }
 
-    private static List<Figure> figures(NetworkProcesses edge) {
+    private static List<Measurement> figures(NetworkProcesses edge) {
         var jvm = edge.jvm();
         var rss = figure("rss", "memory of the JVM", Unit.BYTES, jvm.bytes("VmRSS"));
         var anonymous = figure("anonymous", "  of it no file's", Unit.BYTES, jvm.bytes("RssAnon"));
@@ -67,8 +67,8 @@ record EdgeFootprint(Path manifests, Progress progress) implements Benchmark {
                 figure("libraries", "other jars", Unit.BYTES, jars.others()));
     }
 
-    private static Figure figure(String name, String words, Unit unit, Number value) {
-        return new Figure(name, words, unit, value.doubleValue());
+    private static Measurement figure(String name, String words, Unit unit, Number value) {
+        return new Measurement(name, words, unit, value.doubleValue());
     }
 
     private static String lab(Checkout build, String... arguments) {

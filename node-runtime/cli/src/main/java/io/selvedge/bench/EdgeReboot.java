@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.bench.Figure.Unit;
+import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Exec;
 import io.selvedge.lab.Interruptible;
@@ -39,7 +39,7 @@ record EdgeReboot(Path manifests, int busy) implements Benchmark {
             """;
 
     @Override
-    public List<Figure> measure(Checkout build) {
+    public List<Measurement> measure(Checkout build) {
         try {
             build.selvedge("lab", "--lab", NAME, "up", "-f", manifests.toString());
             Await.pass(SETTLING);
@@ -56,7 +56,7 @@ record EdgeReboot(Path manifests, int busy) implements Benchmark {
         }
     }
 
-    private List<Figure> boot(Checkout build) {
+    private List<Measurement> boot(Checkout build) {
         try (var _ = new BusyLoops(busy);
                 var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             var start = CompletableFuture.supplyAsync(EdgeReboot::firstProcess, threads);
@@ -80,14 +80,14 @@ record EdgeReboot(Path manifests, int busy) implements Benchmark {
         return System.nanoTime();
     }
 
-    private static Figure answered(String from, long start) {
+    private static Measurement answered(String from, long start) {
         var ping =
                 List.of("ip", "netns", "exec", NETNS + from + "-a", "fping", "-r0", "-t100", POD);
         if (!Await.until(Duration.ofMinutes(3), () -> Exec.run(ping, "").code() == 0)) {
             throw new LabException(
                     "the pod of %s does not answer that of %s".formatted(EDGE, from));
         }
-        return new Figure(
+        return new Measurement(
                 from,
                 "its pod answers that of " + from,
                 Unit.SECONDS,

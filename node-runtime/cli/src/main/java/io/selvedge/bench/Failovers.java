@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.bench.Figure.Unit;
+import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Interruptible;
 import io.selvedge.lab.Lab;
@@ -35,7 +35,7 @@ record Failovers(Path manifests, int times, Progress progress) implements Benchm
     private static final Duration FORGIVEN = Duration.ofSeconds(6);
 
     @Override
-    public List<Figure> measure(Checkout build) {
+    public List<Measurement> measure(Checkout build) {
         try {
             build.selvedge("lab", "--lab", NAME, "up", "-f", manifests.toString());
             return measure(LabSession.of(NAME, progress).open());
@@ -44,7 +44,7 @@ record Failovers(Path manifests, int times, Progress progress) implements Benchm
         }
     }
 
-    private List<Figure> measure(Lab lab) {
+    private List<Measurement> measure(Lab lab) {
         var gaps = new ArrayList<Long>();
         int sent = 0;
         int lost = 0;
@@ -87,17 +87,17 @@ record Failovers(Path manifests, int times, Progress progress) implements Benchm
         }
         Collections.sort(gaps);
         return List.of(
-                new Figure("outages", "kills and cuts", Unit.PIECES, gaps.size()),
-                new Figure(
+                new Measurement("outages", "kills and cuts", Unit.PIECES, gaps.size()),
+                new Measurement(
                         "within",
                         "of these over within 1.5 s",
                         Unit.PIECES,
                         (double) gaps.stream().filter(gap -> gap <= PROMISED_MILLIS).count()),
-                new Figure(
+                new Measurement(
                         "median", "apart, median", Unit.SECONDS, gaps.get(gaps.size() / 2) / 1e3),
-                new Figure("longest", "apart, longest", Unit.SECONDS, gaps.getLast() / 1e3),
-                new Figure("sent", "pings while connectors returned", Unit.PIECES, sent),
-                new Figure("lost", "of these lost", Unit.PIECES, lost));
+                new Measurement("longest", "apart, longest", Unit.SECONDS, gaps.getLast() / 1e3),
+                new Measurement("sent", "pings while connectors returned", Unit.PIECES, sent),
+                new Measurement("lost", "of these lost", Unit.PIECES, lost));
     }
 
     /** Pings from before it happens until an answer after it. */

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.bench.Figure.Unit;
+import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Interruptible;
@@ -49,7 +49,7 @@ record FloodedConnector(
     private static final int CHANGES = 10;
 
     @Override
-    public List<Figure> measure(Checkout build) {
+    public List<Measurement> measure(Checkout build) {
         try {
             build.selvedge("lab", "--lab", NAME, "up", "-f", manifests.toString());
             return measure(LabSession.of(NAME, progress).open());
@@ -60,7 +60,7 @@ record FloodedConnector(
         }
     }
 
-    private List<Figure> measure(Lab lab) throws IOException {
+    private List<Measurement> measure(Lab lab) throws IOException {
         var connector = NetworkProcesses.of(lab.netns(flooded));
         double usual = changes(lab).getFirst();
         if (first.plane() != Flooder.Plane.FABRIC) {
@@ -70,9 +70,9 @@ record FloodedConnector(
         var rest = DoubleStream.generate(() -> spent(connector)).limit(5).summaryStatistics();
         // The least of several: a JVM that has just started still compiles.
         double idle = rest.getMin();
-        var figures = new ArrayList<Figure>();
+        var figures = new ArrayList<Measurement>();
         figures.add(
-                new Figure(
+                new Measurement(
                         "noise",
                         "more in the dearest %d s without a flood".formatted(WATCHED.toSeconds()),
                         Unit.MILLISECONDS,
@@ -84,14 +84,14 @@ record FloodedConnector(
         var delays = new ArrayList<Double>();
         // In two rounds, or what the authority does after a change would count as the flood's.
         figures.add(
-                new Figure(
+                new Measurement(
                         "onset",
                         "more in the first %d s: %s".formatted(WATCHED.toSeconds(), name(first)),
                         Unit.MILLISECONDS,
                         spent(lab, connector, first) - idle));
         for (var kind : first.siblings()) {
             figures.add(
-                    new Figure(
+                    new Measurement(
                             name(kind),
                             "more from then on: " + name(kind),
                             Unit.MILLISECONDS,
@@ -108,7 +108,7 @@ record FloodedConnector(
 
         Collections.sort(delays);
         figures.add(
-                new Figure(
+                new Measurement(
                         "delayP99",
                         "honest news come later, p99",
                         Unit.SECONDS,
@@ -116,7 +116,7 @@ record FloodedConnector(
         return figures;
     }
 
-    private List<Figure> firstMinute(Lab lab, NetworkProcesses connector, double idle)
+    private List<Measurement> firstMinute(Lab lab, NetworkProcesses connector, double idle)
             throws IOException {
         var flooder = flood(lab, first);
         try {
@@ -125,12 +125,12 @@ record FloodedConnector(
                             .limit(Duration.ofMinutes(1).dividedBy(WATCHED))
                             .summaryStatistics();
             return List.of(
-                    new Figure(
+                    new Measurement(
                             "minute",
                             "more in the first minute: " + name(first),
                             Unit.MILLISECONDS,
                             more.getAverage()),
-                    new Figure(
+                    new Measurement(
                             "dearest",
                             "in its dearest %d s".formatted(WATCHED.toSeconds()),
                             Unit.MILLISECONDS,

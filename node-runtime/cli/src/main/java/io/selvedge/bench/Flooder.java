@@ -2,20 +2,20 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.fabric.gossip.SignedDatagram;
-import io.selvedge.fabric.record.Envelope;
-import io.selvedge.fabric.record.Sha256;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Hlc;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Report;
-import io.selvedge.model.Reported;
 import io.selvedge.model.Scope;
+import io.selvedge.model.TimestampedReport;
 import io.selvedge.model.Version;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;
+import io.selvedge.replication.gossip.SignedDatagram;
+import io.selvedge.replication.record.Envelope;
+import io.selvedge.replication.record.Sha256;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.ReportMessage;
 import io.selvedge.wire.ReportMessageCodec;
@@ -214,7 +214,7 @@ final class Flooder {
     private static ReportMessage batch(int number) {
         long first = (long) number * REPORTS;
         var report =
-                new Reported(
+                new TimestampedReport(
                         Instant.now(),
                         Hlc.ZERO,
                         new Report.Gap(Report.Gap.Why.NO_ROOM, 1, Hlc.ZERO));

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.bench.Figure.Unit;
+import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Cut;
 import io.selvedge.lab.Exec;
@@ -40,7 +40,7 @@ record IdleProbes(Path manifests, int times, Progress progress) implements Bench
     private static final int WRAPPING = 20 + 8 + 8 + 8 + 4 + 16;
 
     @Override
-    public List<Figure> measure(Checkout build) {
+    public List<Measurement> measure(Checkout build) {
         try {
             build.selvedge("lab", "--lab", NAME, "up", "-f", manifests.toString());
             var lab = LabSession.of(NAME, progress).open();
@@ -50,7 +50,7 @@ record IdleProbes(Path manifests, int times, Progress progress) implements Bench
         }
     }
 
-    private List<Figure> bytes(Lab lab) {
+    private List<Measurement> bytes(Lab lab) {
         progress.print(EDGE + " is left alone, then watched for three minutes");
         await(lab, "direct");
         Await.pass(Duration.ofMinutes(1));
@@ -108,7 +108,7 @@ record IdleProbes(Path manifests, int times, Progress progress) implements Bench
                 .formatted(device);
     }
 
-    private static List<Figure> rates(
+    private static List<Measurement> rates(
             Lab lab, String counter, int peers, String name, String words) {
         var list = List.of("nft", "list", "counter", "inet", "selvedge-bench", counter);
         var counted =
@@ -119,15 +119,15 @@ record IdleProbes(Path manifests, int times, Progress progress) implements Bench
         double packets = Double.parseDouble(counted.group(1)) / peers / WATCHED.toSeconds();
         double bytes = Double.parseDouble(counted.group(2)) / peers / WATCHED.toSeconds();
         return List.of(
-                new Figure(name, words, Unit.RATE, bytes),
-                new Figure(
+                new Measurement(name, words, Unit.RATE, bytes),
+                new Measurement(
                         name + "Wrapped",
                         "    in ESP, UDP and IP",
                         Unit.RATE,
                         bytes + packets * WRAPPING));
     }
 
-    private List<Figure> noticing(Lab lab) {
+    private List<Measurement> noticing(Lab lab) {
         var first = new ArrayList<Double>();
         var both = new ArrayList<Double>();
         for (int round = 0; round < times; round++) {
@@ -146,12 +146,12 @@ record IdleProbes(Path manifests, int times, Progress progress) implements Bench
             Await.pass(CALM.plusMillis(ThreadLocalRandom.current().nextInt(2_000)));
         }
         return List.of(
-                new Figure(
+                new Measurement(
                         "noticed",
                         "until a dead path is noticed, longest",
                         Unit.SECONDS,
                         Collections.max(first)),
-                new Figure(
+                new Measurement(
                         "left",
                         "  until both ends have left it, longest",
                         Unit.SECONDS,

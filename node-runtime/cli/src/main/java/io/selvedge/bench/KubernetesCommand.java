@@ -32,6 +32,6 @@ final class KubernetesCommand extends BenchmarkCommand {
     @Override
     Benchmark benchmark(Checkout current, Progress progress) {
         return new LargeCluster(
-                current.file("examples/demo"), new Crowd(nodes), besideEdges, progress);
+                current.file("examples/demo"), new SyntheticNodes(nodes), besideEdges, progress);
     }
 }

@@ -3,7 +3,7 @@
 package io.selvedge.bench;
 
 import io.selvedge.authority.RegistrationsFolder;
-import io.selvedge.bench.Figure.Unit;
+import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Exec;
 import io.selvedge.lab.Interruptible;
@@ -30,13 +30,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The demo's lab, whose cloud node starts and finds a {@link Crowd} wanted: by a folder, then by a
- * real API server. It is their connector too. Changes count from the start of kubectl.
+ * The demo's lab, whose cloud node starts and finds a {@link SyntheticNodes} wanted: by a folder,
+ * then by a real API server. It is their connector too. Changes count from the start of kubectl.
  *
  * @param besideEdges whether the JVMs of the four real edges run during that start, on the same
  *     processors
  */
-record LargeCluster(Path manifests, Crowd crowd, boolean besideEdges, Progress progress)
+record LargeCluster(Path manifests, SyntheticNodes crowd, boolean besideEdges, Progress progress)
         implements Benchmark {
     private static final String NAME = "bench";
     private static final String CLOUD = "cloud1";
@@ -54,28 +54,28 @@ record LargeCluster(Path manifests, Crowd crowd, boolean besideEdges, Progress p
     private static final Pattern RECORDS = Pattern.compile("(?m)^selvedge_records (\\d+)");
 
     @Override
-    public List<Figure> measure(Checkout build) {
+    public List<Measurement> measure(Checkout build) {
         var figures =
                 new ArrayList<>(measure(build, "kubernetes", "--kubernetes", "--no-operator"));
         figures.addAll(measure(build, "folder"));
         return figures;
     }
 
-    private List<Figure> measure(Checkout build, String source, String... options) {
+    private List<Measurement> measure(Checkout build, String source, String... options) {
         try {
             var up = Stream.of("lab", "--lab", NAME, "up", "-f", manifests.toString());
             build.selvedge(Stream.concat(up, Stream.of(options)).toArray(String[]::new));
             var lab = LabSession.of(NAME, progress).open();
-            var figures = new ArrayList<Figure>();
+            var figures = new ArrayList<Measurement>();
             figures.add(
-                    new Figure(
+                    new Measurement(
                             source,
                             source + ": from the start until all is signed",
                             Unit.SECONDS,
                             start(build, lab)));
             Await.pass(SETTLING);
             figures.add(
-                    new Figure(
+                    new Measurement(
                             source + "Rss",
                             "  memory of the JVM",
                             Unit.BYTES,
@@ -196,12 +196,13 @@ record LargeCluster(Path manifests, Crowd crowd, boolean besideEdges, Progress p
         Exec.must(lab.kubectl(List.of(arguments)), "");
     }
 
-    private List<Figure> spread(String name, String words, int times, IntToDoubleFunction change) {
+    private List<Measurement> spread(
+            String name, String words, int times, IntToDoubleFunction change) {
         progress.print("%d times %s".formatted(times, words));
         var all = IntStream.range(0, times).mapToDouble(change).sorted().toArray();
         return List.of(
-                new Figure(name, "  " + words, Unit.SECONDS, all[times / 2]),
-                new Figure(
+                new Measurement(name, "  " + words, Unit.SECONDS, all[times / 2]),
+                new Measurement(
                         name + "P99",
                         "    p99",
                         Unit.SECONDS,

@@ -3,13 +3,12 @@
 package io.selvedge.bench;
 
 import io.selvedge.authority.RegistrationsFolder;
-import io.selvedge.bench.Figure.Unit;
+import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.ipsec.Charon;
 import io.selvedge.driver.ipsec.CharonSettings;
 import io.selvedge.driver.ipsec.Esp;
 import io.selvedge.driver.ipsec.OwnIkeKey;
-import io.selvedge.fabric.record.Statement;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Interruptible;
 import io.selvedge.lab.Lab;
@@ -23,6 +22,7 @@ import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.node.store.RecordFile;
 import io.selvedge.plan.IkeWorker;
 import io.selvedge.plan.IpsecResource.Connection;
+import io.selvedge.replication.record.DecodedRecord;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,10 +35,11 @@ import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
- * A {@link Crowd} of {@link PlayedSite}s comes to a connector. The connector is one without the
- * authority, and the other is off: so all that its JVM does and holds is for the tunnels.
+ * A {@link SyntheticNodes} of {@link EmulatedSite}s comes to a connector. The connector is one
+ * without the authority, and the other is off: so all that its JVM does and holds is for the
+ * tunnels.
  */
-record ManyTunnels(Path manifests, Crowd crowd, boolean workers, Progress progress)
+record ManyTunnels(Path manifests, SyntheticNodes crowd, boolean workers, Progress progress)
         implements Benchmark {
     private static final String NAME = "bench";
     private static final String CONNECTOR = "cloud2";
@@ -49,7 +50,7 @@ record ManyTunnels(Path manifests, Crowd crowd, boolean workers, Progress progre
     private static final Duration AGAIN = Duration.ofSeconds(2);
 
     @Override
-    public List<Figure> measure(Checkout build) {
+    public List<Measurement> measure(Checkout build) {
         try {
             build.selvedge("lab", "--lab", NAME, "up", "-f", manifests.toString());
             return measure(LabSession.of(NAME, progress).open());
@@ -60,7 +61,7 @@ record ManyTunnels(Path manifests, Crowd crowd, boolean workers, Progress progre
         }
     }
 
-    private List<Figure> measure(Lab lab) throws IOException {
+    private List<Measurement> measure(Lab lab) throws IOException {
         if (workers) {
             var fabric = lab.intentFolder().resolve("fabric.yaml");
             AtomicFile.write(fabric, Files.readString(fabric) + "  connectorWorkers: true\n");
@@ -99,17 +100,17 @@ record ManyTunnels(Path manifests, Crowd crowd, boolean workers, Progress progre
             var before = jvm.time();
             double seconds = connect(sites);
             return List.of(
-                    new Figure(
+                    new Measurement(
                             "again",
                             crowd.size() + " tunnels stand again after",
                             Unit.SECONDS,
                             seconds),
-                    new Figure(
+                    new Measurement(
                             "jvm",
                             "  processor time of the JVM and its commands",
                             Unit.SECONDS,
                             jvm.time().minus(before).toMillis() / 1e3),
-                    new Figure(
+                    new Measurement(
                             "daemon",
                             "  of the IKE daemons",
                             Unit.SECONDS,
@@ -118,13 +119,13 @@ record ManyTunnels(Path manifests, Crowd crowd, boolean workers, Progress progre
                                                     each -> process(each.pid()).time().toMillis())
                                             .sum()
                                     / 1e3),
-                    new Figure(
+                    new Measurement(
                             "memory",
                             "kB of the JVM for a tunnel, at its peak",
                             Unit.PIECES,
                             (jvm.number("VmHWM") - 1_024.0 * empty) / crowd.size()));
         } finally {
-            sites.forEach(PlayedSite::close);
+            sites.forEach(EmulatedSite::close);
         }
     }
 
@@ -137,7 +138,7 @@ record ManyTunnels(Path manifests, Crowd crowd, boolean workers, Progress progre
             var said =
                     RecordFile.peek(data.resolve("records"), _ -> true).stream()
                             .flatMap(record -> record.statement().stream())
-                            .map(Statement::payload)
+                            .map(DecodedRecord::payload)
                             .toList();
             if (played(said).size() == crowd.size()) {
                 return said;
@@ -183,14 +184,14 @@ record ManyTunnels(Path manifests, Crowd crowd, boolean workers, Progress progre
                 .toList();
     }
 
-    private static List<PlayedSite> sites(
+    private static List<EmulatedSite> sites(
             Lab lab, List<Connection> connections, List<OwnIkeKey> keys) {
-        var sites = new ArrayList<PlayedSite>();
+        var sites = new ArrayList<EmulatedSite>();
         for (var some :
-                connections.stream().gather(Gatherers.windowFixed(PlayedSite.EDGES)).toList()) {
+                connections.stream().gather(Gatherers.windowFixed(EmulatedSite.EDGES)).toList()) {
             var own = some.stream().map(Connection::localKey).collect(Collectors.toSet());
             sites.add(
-                    new PlayedSite(
+                    new EmulatedSite(
                             lab,
                             "crowd" + sites.size(),
                             lab.netns("box-" + CONNECTOR),
@@ -202,7 +203,7 @@ record ManyTunnels(Path manifests, Crowd crowd, boolean workers, Progress progre
     }
 
     /** Begins what is missing until all stand; in seconds. */
-    private double connect(List<PlayedSite> sites) throws IOException {
+    private double connect(List<EmulatedSite> sites) throws IOException {
         long start = System.nanoTime();
         for (; System.nanoTime() - start < PATIENCE.toNanos(); Await.pass(AGAIN)) {
             long standing = 0;
@@ -218,7 +219,7 @@ record ManyTunnels(Path manifests, Crowd crowd, boolean workers, Progress progre
     }
 
     private static List<ProcessHandle> daemons(Path data) {
-        return CharonSettings.all(data, PlayedSite.CHARON).stream()
+        return CharonSettings.all(data, EmulatedSite.CHARON).stream()
                 .flatMap(each -> Stream.ofNullable(new Charon(each, Esp.AUTO).process()))
                 .toList();
     }

@@ -7,18 +7,18 @@ import java.util.List;
 import java.util.Map;
 
 /** What the rounds of a benchmark found of one build: in each the same quantities. */
-record Series(String build, List<List<Figure>> rounds) {
+record Series(String build, List<List<Measurement>> rounds) {
     Series {
         rounds = rounds.stream().map(List::copyOf).toList();
     }
 
     /** Of each quantity the middle of its values. */
-    List<Figure> medians() {
+    List<Measurement> medians() {
         var first = rounds.getFirst();
         return first.stream().map(figure -> median(first.indexOf(figure))).toList();
     }
 
-    private Figure median(int quantity) {
+    private Measurement median(int quantity) {
         var sorted = rounds.stream().mapToDouble(round -> round.get(quantity).value()).sorted();
         double[] values = sorted.toArray();
         int middle = values.length / 2;
@@ -26,7 +26,7 @@ record Series(String build, List<List<Figure>> rounds) {
                 values.length % 2 == 1 ? values[middle] : (values[middle - 1] + values[middle]) / 2;
         return rounds.stream()
                 .map(round -> round.get(quantity))
-                .filter(Figure::isBound)
+                .filter(Measurement::isBound)
                 .findFirst()
                 .orElse(rounds.getFirst().get(quantity))
                 .of(value);
@@ -40,7 +40,7 @@ record Series(String build, List<List<Figure>> rounds) {
         return document;
     }
 
-    private static Map<String, Object> values(List<Figure> figures) {
+    private static Map<String, Object> values(List<Measurement> figures) {
         var values = new LinkedHashMap<String, Object>();
         figures.forEach(figure ->
                 values.put(figure.name() + (figure.isBound() ? "AtLeast" : ""), figure.rounded()));

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.bench.Figure.Unit;
+import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Cut;
 import io.selvedge.lab.Exec;
@@ -43,14 +43,14 @@ record ServiceLab(Progress progress) implements Benchmark {
 
     /** The cloud has nodes without a machine, on which the many pods are said to run. */
     private static final String FAR =
-            IntStream.range(0, ServiceCrowd.PODS)
+            IntStream.range(0, SyntheticServices.PODS)
                     .mapToObj(i ->
                             "---\n{ apiVersion: v1, kind: Node, metadata: { name: far%1$d }, spec: { podCIDRs: [10.244.%2$d.0/18] }, status: { addresses: [{ type: InternalIP, address: 10.99.1.1%1$d }] } }\n"
                                     .formatted(i, 64 * (i + 1)))
                     .collect(Collectors.joining());
 
     @Override
-    public List<Figure> measure(Checkout build) {
+    public List<Measurement> measure(Checkout build) {
         try {
             var programs = KubernetesPrograms.find(build.file("."), "kube-proxy");
             var lab = up(build, PODS, progress);
@@ -58,24 +58,25 @@ record ServiceLab(Progress progress) implements Benchmark {
             var figures = new ArrayList<>(List.of(reboot(lab)));
             lab.mishaps().switchOff("edge2");
             lab.process("cloud1").kill();
-            try (var edge = new ServedEdge(lab);
-                    var proxy = new KubeProxyRival(lab, lab.netns("cloud1-proxy"), programs)) {
+            try (var edge = new EdgeUnderTest(lab);
+                    var proxy = new KubeProxyBaseline(lab, lab.netns("cloud1-proxy"), programs)) {
                 progress.print("no services yet");
                 edge.stop().start();
                 double bare = edge.settledRss();
                 figures.add(
-                        new Figure("rss_0", "memory of an edge without them", Unit.BYTES, bare));
+                        new Measurement(
+                                "rss_0", "memory of an edge without them", Unit.BYTES, bare));
                 for (int size : SIZES) {
                     figures.addAll(
                             measure(
-                                    new ServiceCrowd(size),
+                                    new SyntheticServices(size),
                                     edge,
                                     bare,
                                     proxy,
-                                    new IptablesRival(lab.netns("cloud1-iptables"))));
+                                    new IptablesBaseline(lab.netns("cloud1-iptables"))));
                 }
                 progress.print("connections while endpoints change");
-                figures.addAll(new Callers(lab, edge).measure());
+                figures.addAll(new ConnectionLoad(lab, edge).measure());
             }
             return figures;
         } catch (IOException | KubernetesPrograms.Unavailable failed) {
@@ -127,7 +128,7 @@ record ServiceLab(Progress progress) implements Benchmark {
      * P4: from the power until a neighbour's pod reaches each pod, now at another address, by its
      * own ClusterIP.
      */
-    private Figure reboot(Lab lab) {
+    private Measurement reboot(Lab lab) {
         progress.print("an edge with %d pods is rebooted in a cut".formatted(PODS));
         var calls = new TreeMap<String, ServiceCall>();
         for (int i = 0; i < PODS; i++) {
@@ -150,7 +151,7 @@ record ServiceLab(Progress progress) implements Benchmark {
         lab.mishaps().switchOn("edge2", true);
         answered.run();
         var figure =
-                new Figure(
+                new Measurement(
                         "reboot",
                         "offline reboot with %d pods, until all ClusterIPs are right"
                                 .formatted(PODS),
@@ -162,15 +163,15 @@ record ServiceLab(Progress progress) implements Benchmark {
         return figure;
     }
 
-    private List<Figure> measure(
-            ServiceCrowd crowd,
-            ServedEdge edge,
+    private List<Measurement> measure(
+            SyntheticServices crowd,
+            EdgeUnderTest edge,
             double bare,
-            KubeProxyRival proxy,
-            IptablesRival iptables)
+            KubeProxyBaseline proxy,
+            IptablesBaseline iptables)
             throws IOException {
         boolean contested = CONTESTED.contains(crowd.size());
-        var figures = new ArrayList<Figure>();
+        var figures = new ArrayList<Measurement>();
         progress.print("%d services".formatted(crowd.size()));
         figures.add(
                 crowd.seconds(

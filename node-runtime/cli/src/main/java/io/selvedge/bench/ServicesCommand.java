@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.command.OutputOption;
+import io.selvedge.cli.support.OutputOption;
 import io.selvedge.lab.Progress;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -38,7 +38,7 @@ final class ServicesCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        return Contest.run(
+        return ComparisonBenchmark.run(
                 new ServiceLab(new Progress(System.err)),
                 RATIOS,
                 output,

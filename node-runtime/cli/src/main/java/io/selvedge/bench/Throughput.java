@@ -3,7 +3,7 @@
 package io.selvedge.bench;
 
 import com.fasterxml.jackson.jr.ob.JSON;
-import io.selvedge.bench.Figure.Unit;
+import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Exec;
 import io.selvedge.lab.Interruptible;
@@ -36,7 +36,7 @@ record Throughput(Path manifests, Progress progress) implements Benchmark {
     private record Run(double bytesPerSecond, double cost) {}
 
     @Override
-    public List<Figure> measure(Checkout build) {
+    public List<Measurement> measure(Checkout build) {
         try {
             build.selvedge("lab", "--lab", NAME, "up", "-f", manifests.toString());
             return measure(LabSession.of(NAME, progress).open());
@@ -47,11 +47,11 @@ record Throughput(Path manifests, Progress progress) implements Benchmark {
         }
     }
 
-    private List<Figure> measure(Lab lab) throws IOException {
+    private List<Measurement> measure(Lab lab) throws IOException {
 
         Exec.must(lab.netns("cloud1-a").command(List.of("iperf3", "--server", "--daemon")), "");
         Await.pass(SETTLING);
-        var turns = new ArrayList<List<Figure>>();
+        var turns = new ArrayList<List<Measurement>>();
         for (int turn = 0; turn < TURNS; turn++) {
             var ours = run(lab);
             var bare = bare(lab);
@@ -60,22 +60,22 @@ record Throughput(Path manifests, Progress progress) implements Benchmark {
                             .formatted(ours.bytesPerSecond() / 1e6, bare.bytesPerSecond() / 1e6));
             turns.add(
                     List.of(
-                            new Figure(
+                            new Measurement(
                                     "selvedge",
                                     "through an edge, in a second",
                                     Unit.BYTES,
                                     ours.bytesPerSecond()),
-                            new Figure(
+                            new Measurement(
                                     "bare",
                                     "through bare strongSwan",
                                     Unit.BYTES,
                                     bare.bytesPerSecond()),
-                            new Figure(
+                            new Measurement(
                                     "percent",
                                     "  the former, in percent of that",
                                     Unit.PIECES,
                                     100 * ours.bytesPerSecond() / bare.bytesPerSecond()),
-                            new Figure(
+                            new Measurement(
                                     "cost",
                                     "the edge's IKE daemon, for a gigabyte",
                                     Unit.SECONDS,

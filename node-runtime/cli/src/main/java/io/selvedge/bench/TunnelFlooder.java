@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
+import io.selvedge.driver.ChildProcess;
 import io.selvedge.driver.Commands;
-import io.selvedge.driver.Companion;
 import io.selvedge.driver.ipsec.CharonSettings;
 import io.selvedge.jvici.Message;
 import io.selvedge.jvici.ViciClient;
@@ -70,7 +70,7 @@ final class TunnelFlooder {
     /** fping keeps the rate, and has a line for each. */
     private Flooder.Sender echoes(int rate) throws IOException {
         var fping =
-                Companion.start(
+                ChildProcess.start(
                         new Commands(List.of()),
                         List.of(
                                 "fping",

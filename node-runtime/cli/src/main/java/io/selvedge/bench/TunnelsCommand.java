@@ -28,6 +28,6 @@ final class TunnelsCommand extends BenchmarkCommand {
     @Override
     Benchmark benchmark(Checkout current, Progress progress) {
         return new ManyTunnels(
-                current.file("examples/standby"), new Crowd(nodes), !oneDaemon, progress);
+                current.file("examples/standby"), new SyntheticNodes(nodes), !oneDaemon, progress);
     }
 }

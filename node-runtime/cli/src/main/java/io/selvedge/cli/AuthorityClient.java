@@ -3,11 +3,11 @@
 package io.selvedge.cli;
 
 import com.fasterxml.jackson.jr.ob.JSON;
-import io.selvedge.command.CommandException;
-import io.selvedge.command.ExitCode;
-import io.selvedge.command.FabricApi;
-import io.selvedge.host.NodeSocket;
-import io.selvedge.host.PlainQuestion;
+import io.selvedge.cli.node.FastPathArgs;
+import io.selvedge.cli.node.NodeSocket;
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.FabricApi;
 import io.selvedge.lab.LabSession;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
@@ -61,7 +61,7 @@ final class AuthorityClient implements FabricApi {
     }
 
     /** Of whom a question names. */
-    AuthorityClient(PlainQuestion question) {
+    AuthorityClient(FastPathArgs question) {
         this(new NodeSocket(question), LabSession.DEFAULT);
         lab = question.whom().get("--lab");
     }

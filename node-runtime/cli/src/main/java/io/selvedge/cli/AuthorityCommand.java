@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.authority.AuthorityPlace;
-import io.selvedge.authority.LostAuthority;
-import io.selvedge.command.CommandException;
-import io.selvedge.command.CommandGroup;
-import io.selvedge.command.DoneAndNext;
-import io.selvedge.command.ExitCode;
-import io.selvedge.enrolment.AuthorityFolder;
+import io.selvedge.authority.AuthorityLocation;
+import io.selvedge.authority.AuthorityRebuilder;
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.CommandGroup;
+import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.enrollment.AuthorityFolder;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -48,7 +48,7 @@ final class AuthorityCommand extends CommandGroup {
         var place = options.place();
         var passphrase = key.passphrase();
         long rows = place.export(file, passphrase);
-        DoneAndNext.print(
+        CommandSummary.print(
                 out(),
                 "%s: %,d rows of %s, fabric %s; read again and whole"
                         .formatted(file, rows, place.journal(), place.cluster()),
@@ -71,12 +71,12 @@ final class AuthorityCommand extends CommandGroup {
             throws IOException {
         var place = options.place();
         long rows = place.restore(file, key.passphrase());
-        DoneAndNext.print(
+        CommandSummary.print(
                 out(),
                 "%s is in %s: %,d rows, with what begins a new epoch"
                         .formatted(file, place.journal(), rows),
-                complete(place, LostAuthority.read(place)));
-        DoneAndNext.next(
+                complete(place, AuthorityRebuilder.read(place)));
+        CommandSummary.next(
                 out(),
                 "start the cloud nodes: the authority goes on above what the fabric holds",
                 "then see that all is as it was: selvedge status");
@@ -100,7 +100,7 @@ final class AuthorityCommand extends CommandGroup {
         }
         new AuthorityFolder(folders.state())
                 .certify(place.enrolment().resolveSibling(""), options.identity().grant());
-        DoneAndNext.print(
+        CommandSummary.print(
                 out(),
                 "%s has a certificate of the CA in %s".formatted(place.node(), folders.state()),
                 "start it again, then have each other node join anew: see docs/authority-backup.md");
@@ -117,7 +117,7 @@ final class AuthorityCommand extends CommandGroup {
     }
 
     /** Brings back what nodes know of a lost folder; sentences on the rest. */
-    static String[] complete(AuthorityPlace place, LostAuthority lost) throws IOException {
+    static String[] complete(AuthorityLocation place, AuthorityRebuilder lost) throws IOException {
         var folders = place.folders();
         if (folders == null || Files.notExists(place.key())) {
             return new String[0];

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.authority.AuthorityPlace;
+import io.selvedge.authority.AuthorityLocation;
 import io.selvedge.authority.AuthoritySettings;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;
@@ -30,11 +30,11 @@ final class AuthorityOptions {
         return Identity.load(NodeSettings.load(node.config()).enrolment());
     }
 
-    AuthorityPlace place() throws IOException {
+    AuthorityLocation place() throws IOException {
         var settings = NodeSettings.load(node.config());
         var authority = AuthoritySettings.of(settings);
         var identity = Identity.load(settings.enrolment());
-        return new AuthorityPlace(
+        return new AuthorityLocation(
                 settings.name(),
                 identity.subject().cluster(),
                 identity.root(),

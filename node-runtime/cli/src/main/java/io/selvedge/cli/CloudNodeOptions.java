@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.command.CommandException;
-import io.selvedge.command.ExitCode;
-import io.selvedge.enrolment.AuthorityFolder;
-import io.selvedge.enrolment.NodeEnrolment;
-import io.selvedge.enrolment.RunningAuthority;
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.enrollment.AuthorityFolder;
+import io.selvedge.enrollment.NodeEnrolment;
+import io.selvedge.enrollment.RunningAuthority;
 import io.selvedge.lab.LabSession;
 import io.selvedge.node.settings.NodeSettings;
 import java.time.Duration;

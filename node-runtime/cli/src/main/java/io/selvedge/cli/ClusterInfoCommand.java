@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.command.ExitCode;
-import io.selvedge.command.OutputOption;
-import io.selvedge.command.Shown;
-import io.selvedge.command.Table;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.OutputOption;
+import io.selvedge.cli.support.Table;
 import io.selvedge.model.Intent;
 import java.io.IOException;
 import java.util.LinkedHashMap;
@@ -53,7 +53,7 @@ final class ClusterInfoCommand implements Callable<Integer> {
         fields.put("nodes", intent.nodes().size());
         fields.put("communities", intent.communities().size());
         var table = new Table("OF THE CLUSTER", "");
-        var shown = new Shown(fields);
+        var shown = new JsonView(fields);
         fields.forEach((name, value) ->
                 table.row(name, value instanceof List ? shown.list(name) : shown.text(name)));
         output.print(spec.commandLine().getOut(), table::toString, () -> fields);

@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.command.ExitCode;
-import io.selvedge.command.OutputOption;
-import io.selvedge.command.Table;
-import io.selvedge.rollout.Draft;
-import io.selvedge.whatif.Forecast;
+import io.selvedge.apply.ProposedChange;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.OutputOption;
+import io.selvedge.cli.support.Table;
+import io.selvedge.dryrun.Forecast;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -47,7 +47,7 @@ final class DiffCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
 
-        var draft = Draft.of(manifests.place(), named.get(), delete);
+        var draft = ProposedChange.of(manifests.place(), named.get(), delete);
         var forecast = draft.forecast();
         var notes = draft.notes().stream().map("! %s\n"::formatted).collect(Collectors.joining());
         output.print(

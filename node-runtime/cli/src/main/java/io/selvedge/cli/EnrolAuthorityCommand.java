@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.command.DoneAndNext;
-import io.selvedge.enrolment.AuthorityFolder;
-import io.selvedge.enrolment.RootFolder;
+import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.enrollment.AuthorityFolder;
+import io.selvedge.enrollment.RootFolder;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -58,7 +58,7 @@ final class EnrolAuthorityCommand implements Callable<Integer> {
         }
         var signer = new RootFolder(root).signer();
         AuthorityFolder.make(folder, signer, fabric, new SecureRandom());
-        DoneAndNext.print(
+        CommandSummary.print(
                 spec.commandLine().getOut(),
                 "%s is the authority of %s, under the root %s"
                         .formatted(folder, fabric, signer.key()),

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.command.CommandGroup;
+import io.selvedge.cli.support.CommandGroup;
 import picocli.CommandLine.Command;
 
 /** {@code selvedge enrol}: from nothing to folders that nodes start from. */

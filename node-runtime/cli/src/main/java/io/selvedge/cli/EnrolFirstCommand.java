@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.command.DoneAndNext;
-import io.selvedge.command.ExitCode;
+import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.cli.support.ExitCode;
 import io.selvedge.kube.setup.ClusterClient;
 import io.selvedge.kube.setup.FirstConnector;
-import io.selvedge.kube.source.ApiAccess;
+import io.selvedge.kube.watch.ApiAccess;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -43,13 +43,14 @@ final class EnrolFirstCommand implements Callable<Integer> {
             var said = "";
             for (var awaited = first.advance(); awaited != null; awaited = first.advance()) {
                 if (!awaited.equals(said)) {
-                    DoneAndNext.print(out, "waiting for " + awaited);
+                    CommandSummary.print(out, "waiting for " + awaited);
                     said = awaited;
                 }
                 Thread.sleep(LOOK);
             }
         }
-        DoneAndNext.print(out, "this machine is %s, by %s".formatted(node, NodeSettings.INSTALLED));
+        CommandSummary.print(
+                out, "this machine is %s, by %s".formatted(node, NodeSettings.INSTALLED));
         return ExitCode.DONE.code();
     }
 }

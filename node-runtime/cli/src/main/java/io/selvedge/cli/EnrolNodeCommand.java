@@ -5,11 +5,11 @@ package io.selvedge.cli;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.LocalRoutes;
 import io.selvedge.authority.RegistrationsFolder;
-import io.selvedge.enrolment.AuthorityFolder;
-import io.selvedge.enrolment.Decisions;
-import io.selvedge.enrolment.NodeEnrolment;
-import io.selvedge.enrolment.OfflineAuthority;
-import io.selvedge.enrolment.RunningAuthority;
+import io.selvedge.enrollment.AuthorityFolder;
+import io.selvedge.enrollment.GrantIssuer;
+import io.selvedge.enrollment.NodeEnrolment;
+import io.selvedge.enrollment.OfflineAuthority;
+import io.selvedge.enrollment.RunningAuthority;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Role;
 import java.io.IOException;
@@ -94,7 +94,7 @@ final class EnrolNodeCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         var settings = JournalSettings.parse(journal(), passwordFile, authority);
-        Decisions decisions =
+        GrantIssuer decisions =
                 from == null
                         ? new OfflineAuthority(settings, LocalRoutes.read())
                         : new RunningAuthority(from, PATIENCE);

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.command.DoneAndNext;
-import io.selvedge.enrolment.RootFolder;
+import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.enrollment.RootFolder;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -31,7 +31,7 @@ final class EnrolRootCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         var root = RootFolder.make(folder, new SecureRandom());
-        DoneAndNext.print(
+        CommandSummary.print(
                 spec.commandLine().getOut(),
                 "%s is the root of a new fabric, %s".formatted(folder, root.signer().key()),
                 "keep a second copy: without it no lost authority can be replaced",

@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.command.CommandException;
-import io.selvedge.command.ExitCode;
-import io.selvedge.command.OutputOption;
-import io.selvedge.command.Table;
-import io.selvedge.rollout.StatedObject;
+import io.selvedge.apply.ObjectStatus;
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.OutputOption;
+import io.selvedge.cli.support.Table;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -57,7 +57,7 @@ final class GetCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        var all = new ArrayList<>(StatedObject.of(manifests.place()));
+        var all = new ArrayList<>(ObjectStatus.of(manifests.place()));
         var asked = kind;
         if (asked != null) {
             all.removeIf(object -> !object.isMeant(asked, name));
@@ -73,13 +73,13 @@ final class GetCommand implements Callable<Integer> {
                 switch (format) {
                     case text -> table(all);
                     case json -> OutputOption.json(Map.of("objects", document(all)));
-                    case yaml -> StatedObject.manifests(all);
+                    case yaml -> ObjectStatus.manifests(all);
                 });
         out.flush();
         return ExitCode.DONE.code();
     }
 
-    private static String table(List<StatedObject> objects) {
+    private static String table(List<ObjectStatus> objects) {
         var table = new Table("KIND", "NAME", "WHERE", "STANDING");
         for (var object : objects) {
             var where = object.line() == 0 ? object.file() : object.file() + ":" + object.line();
@@ -88,7 +88,7 @@ final class GetCommand implements Callable<Integer> {
         return table.toString();
     }
 
-    private static List<Map<String, @Nullable Object>> document(List<StatedObject> objects) {
+    private static List<Map<String, @Nullable Object>> document(List<ObjectStatus> objects) {
         var document = new ArrayList<Map<String, @Nullable Object>>();
         for (var object : objects) {
             var fields = new LinkedHashMap<String, @Nullable Object>();

@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.command.CommandException;
-import io.selvedge.command.ExitCode;
-import io.selvedge.command.OutputOption;
-import io.selvedge.command.Shown;
-import io.selvedge.command.Table;
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.OutputOption;
+import io.selvedge.cli.support.Table;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -77,7 +77,7 @@ final class HistoryCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var moments = Moments.fromNow();
+        var moments = TimeParser.fromNow();
         var query = new LinkedHashMap<String, String>();
         query.put("name", String.join("|", names));
         query.put("limit", Integer.toString(limit));
@@ -113,7 +113,7 @@ final class HistoryCommand implements Callable<Integer> {
     /** Gives the highest number shown. */
     private long show(Map<?, ?> answer, boolean first) throws IOException {
         var out = spec.commandLine().getOut();
-        var shown = new Shown(answer);
+        var shown = new JsonView(answer);
         var entries = shown.objects("entries");
         if (follow && output.isJson()) {
             for (var entry : entries) {
@@ -127,7 +127,7 @@ final class HistoryCommand implements Callable<Integer> {
         return entries.stream().mapToLong(entry -> entry.number("sequence")).max().orElse(0);
     }
 
-    private List<List<String>> rows(List<Shown> entries) throws IOException {
+    private List<List<String>> rows(List<JsonView> entries) throws IOException {
         if (entries.isEmpty()) {
             return List.of();
         }
@@ -148,7 +148,7 @@ final class HistoryCommand implements Callable<Integer> {
         return lines.toString();
     }
 
-    private static List<String> row(Shown entry, NodeNames names) {
+    private static List<String> row(JsonView entry, NodeNames names) {
         return List.of(
                 entry.time("happened"),
                 entry.text("reporter").isEmpty() ? "authority" : names.in(entry.text("reporter")),
@@ -158,7 +158,7 @@ final class HistoryCommand implements Callable<Integer> {
     }
 
     /** Like {@code relay at once (Community beijing/community:line@1.3)}. */
-    private static String cause(@Nullable Shown cause) {
+    private static String cause(@Nullable JsonView cause) {
         if (cause == null) {
             return "";
         }

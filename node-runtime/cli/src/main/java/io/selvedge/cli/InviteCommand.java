@@ -3,16 +3,16 @@
 package io.selvedge.cli;
 
 import io.selvedge.authority.AuthoritySettings;
-import io.selvedge.command.CommandException;
-import io.selvedge.command.ExitCode;
-import io.selvedge.command.Shown;
-import io.selvedge.command.Span;
-import io.selvedge.enrolment.Invited;
-import io.selvedge.enrolment.Inviting;
-import io.selvedge.enrolment.JoinListener;
-import io.selvedge.enrolment.NodeEnrolment;
-import io.selvedge.enrolment.TokenAdmission;
-import io.selvedge.enrolment.TokenSettings;
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.DurationArgument;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.JsonView;
+import io.selvedge.enrollment.InvitationIssuer;
+import io.selvedge.enrollment.InvitationState;
+import io.selvedge.enrollment.JoinListener;
+import io.selvedge.enrollment.NodeEnrolment;
+import io.selvedge.enrollment.TokenAdmission;
+import io.selvedge.enrollment.TokenSettings;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.node.settings.Identity;
@@ -181,8 +181,9 @@ final class InviteCommand implements Callable<Integer> {
         return ExitCode.DONE.code();
     }
 
-    private Inviting inviting(NodeSettings settings, NodeEnrolment enrolment) throws IOException {
-        return new Inviting(
+    private InvitationIssuer inviting(NodeSettings settings, NodeEnrolment enrolment)
+            throws IOException {
+        return new InvitationIssuer(
                 enrolment,
                 reachable(settings.name(), enrolment),
                 Identity.load(settings.enrolment()).grant().ikeKey());
@@ -190,18 +191,21 @@ final class InviteCommand implements Callable<Integer> {
 
     private void invite(NodeSettings settings, NodeEnrolment enrolment) throws IOException {
         var inviting = inviting(settings, enrolment);
-        var time = Span.parse(valid);
+        var time = DurationArgument.parse(valid);
         for (var name : names) {
             var invitation = inviting.invite(name, time, Instant.now());
             out().printf(
                             "%s may join until %s; on its machine, as root:%n%n  selvedge join %s%n%n",
-                            name, Shown.time(invitation.until()), invitation.token());
+                            name, JsonView.time(invitation.until()), invitation.token());
         }
         out().flush();
     }
 
     private List<String> reachable(String self, NodeEnrolment enrolment) throws IOException {
-        var hosts = addresses.isEmpty() ? Inviting.hosts(self, enrolment.standing()) : addresses;
+        var hosts =
+                addresses.isEmpty()
+                        ? InvitationIssuer.hosts(self, enrolment.standing())
+                        : addresses;
         if (hosts.isEmpty()) {
             throw new CommandException(
                     ExitCode.USAGE,
@@ -230,7 +234,7 @@ final class InviteCommand implements Callable<Integer> {
         return invited != null && invited.hasJoined();
     }
 
-    private static String outcome(String name, @Nullable Invited invited) {
+    private static String outcome(String name, @Nullable InvitationState invited) {
         if (invited == null || invited.usedBy() == null) {
             return "nobody joined as %s: its invitation has ended".formatted(name);
         }

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.command.CommandException;
-import io.selvedge.command.ExitCode;
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.ExitCode;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;

@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.command.CommandException;
-import io.selvedge.command.ExitCode;
+import io.selvedge.apply.ManifestLocation;
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.ExitCode;
 import io.selvedge.lab.LabSession;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.rollout.ManifestsPlace;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -32,8 +32,8 @@ final class ManifestsOptions {
         return config != null || lab != null;
     }
 
-    ManifestsPlace place() {
-        return ManifestsPlace.of(config());
+    ManifestLocation place() {
+        return ManifestLocation.of(config());
     }
 
     /** The settings of the cloud node that is meant. */

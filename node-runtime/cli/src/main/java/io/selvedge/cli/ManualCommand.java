@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.command.DoneAndNext;
-import io.selvedge.command.ExitCode;
+import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.cli.support.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,7 +36,7 @@ final class ManualCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         int pages = write(Selvedge.commandLine());
-        DoneAndNext.print(
+        CommandSummary.print(
                 spec.commandLine().getOut(),
                 "%d pages are in %s".formatted(pages, folder),
                 "begin with: man selvedge");

@@ -3,17 +3,17 @@
 package io.selvedge.cli;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.selvedge.command.CommandException;
-import io.selvedge.command.CommandGroup;
-import io.selvedge.command.DoneAndNext;
-import io.selvedge.command.ExitCode;
-import io.selvedge.command.OutputOption;
-import io.selvedge.command.Span;
-import io.selvedge.command.Table;
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.CommandGroup;
+import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.cli.support.DurationArgument;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.OutputOption;
+import io.selvedge.cli.support.Table;
 import io.selvedge.kube.setup.ClusterClient;
 import io.selvedge.kube.setup.FabEdgeCluster;
 import io.selvedge.kube.setup.MigrationReport;
-import io.selvedge.kube.source.ApiAccess;
+import io.selvedge.kube.watch.ApiAccess;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -83,7 +83,7 @@ final class MigrateCommand extends CommandGroup {
     int prepare() throws IOException {
         try (var cluster = client()) {
             var edges = new FabEdgeCluster(cluster, namespace).prepare();
-            DoneAndNext.print(
+            CommandSummary.print(
                     out(),
                     "FabEdge keeps its %d edges, and Selvedge leaves them alone; new ones are Selvedge's"
                             .formatted(edges.size()),
@@ -106,7 +106,7 @@ final class MigrateCommand extends CommandGroup {
                             names = "--timeout",
                             defaultValue = "5m",
                             paramLabel = "TIME",
-                            converter = Span.Patience.class,
+                            converter = DurationArgument.Patience.class,
                             description = "How long to wait (default: ${DEFAULT-VALUE}).")
                     Duration patience)
             throws IOException, InterruptedException {
@@ -120,13 +120,13 @@ final class MigrateCommand extends CommandGroup {
             await(fabEdge, node, back, patience);
         }
         if (back) {
-            DoneAndNext.print(
+            CommandSummary.print(
                     out(),
                     "%s is FabEdge's again, whose agent makes its tunnels".formatted(node),
                     "to Selvedge it is a node that is off; if it is not to come back: kubectl selvedge revoke "
                             + node);
         } else {
-            DoneAndNext.print(
+            CommandSummary.print(
                     out(),
                     "%s is Selvedge's, and carries".formatted(node),
                     "take the other members of its Communities next: edges of the two have no tunnels to each other",
@@ -150,7 +150,7 @@ final class MigrateCommand extends CommandGroup {
                         "%s still waits for %s; the same again goes on".formatted(node, awaited));
             }
             if (!awaited.equals(said)) {
-                DoneAndNext.print(spec.commandLine().getErr(), "waiting for " + awaited);
+                CommandSummary.print(spec.commandLine().getErr(), "waiting for " + awaited);
                 said = awaited;
             }
             Thread.sleep(LOOK);

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.command.Shown;
+import io.selvedge.cli.support.JsonView;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -19,7 +19,7 @@ record NodeNames(Map<String, String> bySubject) {
     /** As they are now; a node that is wanted no more keeps its uid. */
     static NodeNames from(AuthorityClient authority) throws IOException {
         var names = new HashMap<String, String>();
-        for (var node : new Shown(authority.get("/v1/status", Map.of())).objects("nodes")) {
+        for (var node : new JsonView(authority.get("/v1/status", Map.of())).objects("nodes")) {
             var subject = node.text("subject");
             names.put(subject, node.text("name"));
             names.put(subject.substring(subject.indexOf('/') + 1), node.text("name"));

@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.command.ExitCode;
-import io.selvedge.command.OutputOption;
-import io.selvedge.command.Shown;
-import io.selvedge.command.Table;
-import io.selvedge.enrolment.ListedNode;
-import io.selvedge.enrolment.NodeRoll;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.OutputOption;
+import io.selvedge.cli.support.Table;
+import io.selvedge.enrollment.ListedNode;
+import io.selvedge.enrollment.NodeInventory;
 import io.selvedge.model.Role;
 import java.io.IOException;
 import java.time.Instant;
@@ -44,7 +44,8 @@ final class NodesCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        var nodes = NodeRoll.read(node.enrolment(), node.running().held(), Instant.now()).nodes();
+        var nodes =
+                NodeInventory.read(node.enrolment(), node.running().held(), Instant.now()).nodes();
         output.print(
                 spec.commandLine().getOut(),
                 () -> table(nodes).toString(),
@@ -85,7 +86,7 @@ final class NodesCommand implements Callable<Integer> {
         }
         return until.atOffset(ZoneOffset.UTC).getYear() >= NO_END
                 ? "no end"
-                : "until " + Shown.time(until);
+                : "until " + JsonView.time(until);
     }
 
     private static String brief(String hex) {

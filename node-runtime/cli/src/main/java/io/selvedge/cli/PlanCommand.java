@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.command.CommandException;
-import io.selvedge.command.ExitCode;
-import io.selvedge.command.OutputOption;
-import io.selvedge.command.Table;
-import io.selvedge.rollout.Draft;
-import io.selvedge.whatif.Forecast;
-import io.selvedge.whatif.Forecast.ResourceChange;
+import io.selvedge.apply.ProposedChange;
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.OutputOption;
+import io.selvedge.cli.support.Table;
+import io.selvedge.dryrun.Forecast;
+import io.selvedge.dryrun.Forecast.ResourceChange;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -58,7 +58,7 @@ final class PlanCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        var draft = Draft.of(manifests.place(), path, null);
+        var draft = ProposedChange.of(manifests.place(), path, null);
         var forecast = draft.forecast();
         var machines = forecast.machines();
         if (node != null) {

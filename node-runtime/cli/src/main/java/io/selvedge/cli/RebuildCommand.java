@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.authority.AuthorityPlace;
-import io.selvedge.authority.LostAuthority;
+import io.selvedge.authority.AuthorityLocation;
+import io.selvedge.authority.AuthorityRebuilder;
 import io.selvedge.authority.RecordKeyFile;
-import io.selvedge.command.CommandException;
-import io.selvedge.command.DoneAndNext;
-import io.selvedge.command.ExitCode;
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.cli.support.ExitCode;
 import io.selvedge.model.RecordKey;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -70,7 +70,7 @@ final class RebuildCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         var place = options.place();
         checkKeys(place);
-        var lost = LostAuthority.read(place, from);
+        var lost = AuthorityRebuilder.read(place, from);
         if (!newKey) {
             lost.requireObeyedKey();
         }
@@ -86,7 +86,7 @@ final class RebuildCommand implements Callable<Integer> {
         }
         long events = lost.fill(rebuilt);
         var held = successor == null ? lost : lost.install(successor);
-        DoneAndNext.print(
+        CommandSummary.print(
                 out(),
                 "%,d events in %s: %d nodes, %d Communities and services, epoch %d"
                         .formatted(
@@ -97,7 +97,7 @@ final class RebuildCommand implements Callable<Integer> {
                                 rebuilt.epoch()),
                 AuthorityCommand.complete(place, held));
         if (successor == null) {
-            DoneAndNext.next(
+            CommandSummary.next(
                     out(),
                     "start the cloud nodes, then see that all is as it was: selvedge status");
         } else {
@@ -106,7 +106,7 @@ final class RebuildCommand implements Callable<Integer> {
         return 0;
     }
 
-    private void checkKeys(AuthorityPlace place) throws IOException {
+    private void checkKeys(AuthorityLocation place) throws IOException {
         boolean there = Files.exists(place.key());
         if (newKey && rootKey == null) {
             throw new CommandException(
@@ -126,8 +126,8 @@ final class RebuildCommand implements Callable<Integer> {
         }
     }
 
-    private void tellCost(AuthorityPlace place, RecordKey key) {
-        DoneAndNext.print(
+    private void tellCost(AuthorityLocation place, RecordKey key) {
+        CommandSummary.print(
                 out(),
                 "new authority %s, its private key is %s%n%s holds the root's word for it"
                         .formatted(key, place.key(), place.enrolment()),

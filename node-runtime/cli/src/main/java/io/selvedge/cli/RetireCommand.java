@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.authority.AuthorityPlace;
-import io.selvedge.authority.LostAuthority;
-import io.selvedge.authority.LostAuthority.Retirement;
+import io.selvedge.authority.AuthorityLocation;
+import io.selvedge.authority.AuthorityRebuilder;
+import io.selvedge.authority.AuthorityRebuilder.Retirement;
 import io.selvedge.authority.RecordKeyFile;
-import io.selvedge.command.CommandException;
-import io.selvedge.command.DoneAndNext;
-import io.selvedge.command.ExitCode;
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.cli.support.ExitCode;
 import io.selvedge.model.RecordKey;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -59,19 +59,19 @@ final class RetireCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         var place = options.place();
-        var lost = LostAuthority.read(place);
+        var lost = AuthorityRebuilder.read(place);
         var key = authority == null ? lost.replaced() : RecordKey.ofHex(authority);
         var retirement = lost.retire(RecordKeyFile.read(rootKey), key);
         checkRest(place, retirement);
         lost.enrol(retirement);
-        DoneAndNext.print(
+        CommandSummary.print(
                 spec.commandLine().getOut(),
                 "%s says that %s is revoked".formatted(place.enrolment(), key),
                 "start this node again: the others hear of it from there");
         return 0;
     }
 
-    private void checkRest(AuthorityPlace place, Retirement retirement) {
+    private void checkRest(AuthorityLocation place, Retirement retirement) {
         var lost = retirement.lost();
         if (lost.contains(place.node())) {
             throw new CommandException(

@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.command.CommandException;
-import io.selvedge.command.DoneAndNext;
-import io.selvedge.command.ExitCode;
-import io.selvedge.enrolment.ListedNode;
-import io.selvedge.enrolment.NodeRoll;
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.enrollment.ListedNode;
+import io.selvedge.enrollment.NodeInventory;
 import io.selvedge.model.Role;
 import java.io.IOException;
 import java.time.Instant;
@@ -46,7 +46,8 @@ final class RevokeCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         var enrolment = node.enrolment();
-        var listed = found(NodeRoll.read(enrolment, node.running().held(), Instant.now()).nodes());
+        var listed =
+                found(NodeInventory.read(enrolment, node.running().held(), Instant.now()).nodes());
         var name = listed.name();
         if (name.equals(node.settings().name())) {
             throw new CommandException(
@@ -56,13 +57,13 @@ final class RevokeCommand implements Callable<Integer> {
         }
         var key = enrolment.revoke(name);
         if (key == null) {
-            DoneAndNext.print(
+            CommandSummary.print(
                     spec.commandLine().getOut(),
                     "%s has no keys that count; no invitation of it is left".formatted(name),
                     "to let a machine join under this name: selvedge invite " + name);
             return ExitCode.DONE.code();
         }
-        DoneAndNext.print(
+        CommandSummary.print(
                 spec.commandLine().getOut(),
                 "the key %.8s of %s is revoked, and the fabric is being told: each node that hears of it drops %s"
                         .formatted(key, name, name),

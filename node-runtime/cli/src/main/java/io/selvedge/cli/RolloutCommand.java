@@ -2,14 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.command.CommandException;
-import io.selvedge.command.DoneAndNext;
-import io.selvedge.command.ExitCode;
-import io.selvedge.command.Span;
-import io.selvedge.rollout.Draft;
-import io.selvedge.rollout.ManifestsPlace;
-import io.selvedge.rollout.Onlooker;
-import io.selvedge.rollout.Rollout;
+import io.selvedge.apply.ManifestLocation;
+import io.selvedge.apply.ProposedChange;
+import io.selvedge.apply.Rollout;
+import io.selvedge.apply.RolloutObserver;
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.cli.support.DurationArgument;
+import io.selvedge.cli.support.ExitCode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,17 +32,17 @@ abstract sealed class RolloutCommand implements Callable<Integer> {
             names = "--timeout",
             paramLabel = "TIME",
             defaultValue = "60s",
-            converter = Span.Patience.class,
+            converter = DurationArgument.Patience.class,
             description = "How long to wait for the nodes; 0 for none (default: ${DEFAULT-VALUE}).")
     private Duration timeout = Duration.ZERO;
 
-    abstract Draft draft(ManifestsPlace place) throws IOException;
+    abstract ProposedChange draft(ManifestLocation place) throws IOException;
 
     @Override
     public final Integer call() throws IOException, InterruptedException {
         var place = manifests.place();
         var line = spec.commandLine();
-        var rollout = new Rollout(Onlooker.on(place.socket()), timeout, line.getErr());
+        var rollout = new Rollout(RolloutObserver.on(place.socket()), timeout, line.getErr());
         var draft = draft(place);
         var outcome = rollout.make(draft);
         var next = new ArrayList<>(draft.edits());
@@ -50,7 +50,7 @@ abstract sealed class RolloutCommand implements Callable<Integer> {
         next.addAll(outcome.problems());
         next.add("who carries it, and how soon: selvedge convergence " + outcome.change());
         next.add("what is wanted now: selvedge get");
-        DoneAndNext.print(line.getOut(), outcome.says(), next.toArray(String[]::new));
+        CommandSummary.print(line.getOut(), outcome.says(), next.toArray(String[]::new));
         return ExitCode.DONE.code();
     }
 
@@ -77,8 +77,8 @@ abstract sealed class RolloutCommand implements Callable<Integer> {
         private Path path = Path.of("");
 
         @Override
-        Draft draft(ManifestsPlace place) throws IOException {
-            return Draft.of(place, path, null);
+        ProposedChange draft(ManifestLocation place) throws IOException {
+            return ProposedChange.of(place, path, null);
         }
     }
 
@@ -107,13 +107,15 @@ abstract sealed class RolloutCommand implements Callable<Integer> {
         private @Nullable Path path;
 
         @Override
-        Draft draft(ManifestsPlace place) throws IOException {
+        ProposedChange draft(ManifestLocation place) throws IOException {
             if ((name == null) == (path == null)) {
                 throw new CommandException(
                         ExitCode.USAGE,
                         "name what is to go: KIND/NAME, a file of the authority's, or -f PATH");
             }
-            return path == null ? Draft.of(place, null, name) : Draft.without(place, path);
+            return path == null
+                    ? ProposedChange.of(place, null, name)
+                    : ProposedChange.without(place, path);
         }
     }
 }

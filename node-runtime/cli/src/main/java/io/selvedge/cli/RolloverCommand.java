@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.command.DoneAndNext;
-import io.selvedge.command.ExitCode;
-import io.selvedge.enrolment.CaRollover;
-import io.selvedge.enrolment.NodeRoll;
+import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.enrollment.CaRollover;
+import io.selvedge.enrollment.NodeInventory;
 import io.selvedge.model.Payload.NodeGrant;
 import java.io.IOException;
 import java.time.Duration;
@@ -36,7 +36,7 @@ final class RolloverCommand implements Callable<Integer> {
         var enrolment = node.enrolment();
         var rollover = new CaRollover(enrolment.authority());
         var granted =
-                NodeRoll.read(enrolment, node.running().held(), Instant.now())
+                NodeInventory.read(enrolment, node.running().held(), Instant.now())
                         .believed()
                         .grants()
                         .values();
@@ -70,7 +70,7 @@ final class RolloverCommand implements Callable<Integer> {
             }
             Thread.sleep(LOOK);
         }
-        DoneAndNext.print(
+        CommandSummary.print(
                 out,
                 "all nodes have certificates of the new CA, and believe no other",
                 "backups of before have the former CA: selvedge authority export --with-key FILE",

@@ -3,17 +3,17 @@
 package io.selvedge.cli;
 
 import io.selvedge.bench.BenchCommand;
-import io.selvedge.host.ConvergenceCommand;
-import io.selvedge.host.DoctorCommand;
-import io.selvedge.host.ExplainCommand;
-import io.selvedge.host.NamedCommands;
-import io.selvedge.host.NodeMain;
-import io.selvedge.host.PingCommand;
-import io.selvedge.host.PlainQuestion;
-import io.selvedge.host.QueriesCommand;
-import io.selvedge.host.ResolveCommand;
-import io.selvedge.host.ServiceCommand;
-import io.selvedge.host.WhyNotCommand;
+import io.selvedge.cli.node.ConvergenceCommand;
+import io.selvedge.cli.node.DoctorCommand;
+import io.selvedge.cli.node.ExplainCommand;
+import io.selvedge.cli.node.FastPathArgs;
+import io.selvedge.cli.node.NamedCommands;
+import io.selvedge.cli.node.NodeMain;
+import io.selvedge.cli.node.PingCommand;
+import io.selvedge.cli.node.QueriesCommand;
+import io.selvedge.cli.node.ResolveCommand;
+import io.selvedge.cli.node.ServiceCommand;
+import io.selvedge.cli.node.WhyNotCommand;
 import io.selvedge.lab.LabCommand;
 import io.selvedge.lab.demo.DemoCommand;
 import io.selvedge.sim.SimulateCommand;
@@ -69,7 +69,7 @@ public final class Selvedge {
         NodeMain.run(args, Selvedge::commandLine, Selvedge::answer);
     }
 
-    static PlainQuestion.@Nullable Answer answer(PlainQuestion question) {
+    static FastPathArgs.@Nullable Answer answer(FastPathArgs question) {
         return question.command().equals("status")
                 ? new StatusCommand().answer(question)
                 : NodeMain.answer(question, new AuthorityClient(question));
@@ -122,7 +122,7 @@ public final class Selvedge {
             case "status" -> new StatusCommand();
             case "test" -> new LauncherCommand.RunTests();
             case "topology" -> new TopologyCommand();
-            case "train-keys" -> new TrainKeysCommand();
+            case "train-keys" -> new CdsKeysCommand();
             case "validate" -> new ValidateCommand();
             case "why-not" -> new WhyNotCommand(new AuthorityClient());
             default -> throw NamedCommands.unknown(name);

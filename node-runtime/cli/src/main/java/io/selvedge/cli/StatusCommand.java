@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.command.CommandException;
-import io.selvedge.command.ExitCode;
-import io.selvedge.command.FabricApi;
-import io.selvedge.command.Shown;
-import io.selvedge.command.Table;
-import io.selvedge.command.WaitOption;
-import io.selvedge.host.PlainQuestion;
+import io.selvedge.cli.node.FastPathArgs;
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.FabricApi;
+import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.Table;
+import io.selvedge.cli.support.WaitOption;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.Collection;
@@ -29,7 +29,7 @@ import picocli.CommandLine.Mixin;
         name = "status",
         description = "The nodes, tunnels, Communities and services of the fabric, now or then.",
         footer = {"  selvedge status", "  selvedge status --at 'yesterday 14:00' -o json"})
-final class StatusCommand extends MomentCommand {
+final class StatusCommand extends PointInTimeCommand {
     private static final int SERVICES_MAX = 30;
 
     private static final int PATIENCE_SECONDS = 5;
@@ -37,20 +37,20 @@ final class StatusCommand extends MomentCommand {
     /** Less than that: one node that is silent for longer must not cost the answers of all. */
     private static final Map<String, String> WITHIN = Map.of("within", "4500");
 
-    private static final Shown NOTHING = new Shown(Map.of());
+    private static final JsonView NOTHING = new JsonView(Map.of());
     private static final String UNWELL =
             "! not every node says that all its tunnels carry; see why: selvedge doctor\n";
 
     @Mixin private WaitOption patience = new WaitOption();
 
-    private CompletableFuture<Shown> asked = new CompletableFuture<>();
+    private CompletableFuture<JsonView> asked = new CompletableFuture<>();
 
     StatusCommand() {
         super("/v1/status", "nodes");
     }
 
     @Override
-    PlainQuestion.Answer answer(PlainQuestion question) {
+    FastPathArgs.Answer answer(FastPathArgs question) {
         patience = WaitOption.of(question.hurried());
         return super.answer(question);
     }
@@ -68,7 +68,7 @@ final class StatusCommand extends MomentCommand {
         return code;
     }
 
-    private CompletableFuture<Shown> checks(boolean atOnce) {
+    private CompletableFuture<JsonView> checks(boolean atOnce) {
         return present()
                 .map(api ->
                         CompletableFuture.supplyAsync(() -> checks(api, atOnce))
@@ -76,30 +76,30 @@ final class StatusCommand extends MomentCommand {
                 .orElse(CompletableFuture.completedFuture(NOTHING));
     }
 
-    private static Shown checks(FabricApi api, boolean atOnce) {
+    private static JsonView checks(FabricApi api, boolean atOnce) {
         var none = new LinkedHashMap<String, String>();
         try {
             return atOnce
                     ? WaitOption.glance(api, "checks", none)
-                    : new Shown(api.ask("checks", new LinkedHashMap<>(WITHIN)));
+                    : new JsonView(api.ask("checks", new LinkedHashMap<>(WITHIN)));
         } catch (IOException | CommandException nobody) {
             return NOTHING;
         }
     }
 
-    private static Map<String, Shown> answered(Shown checks) {
-        var health = new HashMap<String, Shown>();
+    private static Map<String, JsonView> answered(JsonView checks) {
+        var health = new HashMap<String, JsonView>();
         checks.objects("nodes").forEach(node -> health.put(node.text("node"), node));
         return health;
     }
 
-    private static Map<String, Shown> withTheSilent(Shown checks) {
+    private static Map<String, JsonView> withTheSilent(JsonView checks) {
         var health = answered(checks);
         checks.texts("awaited")
                 .forEach(name ->
                         health.put(
                                 name,
-                                new Shown(
+                                new JsonView(
                                         Map.of(
                                                 "node",
                                                 name,
@@ -110,7 +110,7 @@ final class StatusCommand extends MomentCommand {
         return health;
     }
 
-    private static String latecomers(List<String> names, Map<String, Shown> health) {
+    private static String latecomers(List<String> names, Map<String, JsonView> health) {
         if (health.isEmpty()) {
             return "! nothing has come; ask again, with more patience: selvedge doctor\n";
         }
@@ -125,14 +125,14 @@ final class StatusCommand extends MomentCommand {
         return table.filled() + warning(health.values());
     }
 
-    private static String warning(Collection<Shown> checks) {
+    private static String warning(Collection<JsonView> checks) {
         return checks.stream().allMatch(check -> check.text("health").equals("carries"))
                 ? ""
                 : "\n" + UNWELL;
     }
 
     @Override
-    String text(Shown status) {
+    String text(JsonView status) {
         var tunnels = new Table("TUNNEL", "", "STATE", "SINCE", "DETAIL");
         for (var tunnel : status.objects("tunnels")) {
             tunnels.row(
@@ -175,7 +175,7 @@ final class StatusCommand extends MomentCommand {
                 + warning(health.values());
     }
 
-    private Table nodes(Shown status, Map<String, Shown> health) {
+    private Table nodes(JsonView status, Map<String, JsonView> health) {
         var awaited = Set.copyOf(asked.join().texts("awaited"));
         var nodes =
                 new Table(
@@ -206,7 +206,7 @@ final class StatusCommand extends MomentCommand {
         return nodes;
     }
 
-    private static String detail(Shown tunnel) {
+    private static String detail(JsonView tunnel) {
         return tunnel.objects("ends").stream()
                 .map(end -> end.text("detail"))
                 .filter(detail -> !detail.isEmpty())

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.command.Shown;
-import io.selvedge.command.Table;
+import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.Table;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
             "  selvedge topology --at 2h -o json",
             "  selvedge topology --svg"
         })
-final class TopologyCommand extends MomentCommand {
+final class TopologyCommand extends PointInTimeCommand {
     @Option(names = "--svg", description = "As a picture.")
     private boolean picture;
 
@@ -26,12 +26,12 @@ final class TopologyCommand extends MomentCommand {
     }
 
     @Override
-    String page(Shown topology) {
+    String page(JsonView topology) {
         return picture ? TopologyPicture.of(topology) : super.page(topology);
     }
 
     @Override
-    String text(Shown topology) {
+    String text(JsonView topology) {
         var sites = new Table("SITE", "NODES");
         for (var site : topology.objects("sites")) {
             sites.row(

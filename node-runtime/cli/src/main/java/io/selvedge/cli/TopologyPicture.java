@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.command.Shown;
+import io.selvedge.cli.support.JsonView;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -30,7 +30,7 @@ final class TopologyPicture {
 
     private TopologyPicture() {}
 
-    static String of(Shown topology) {
+    static String of(JsonView topology) {
         var inner = new LinkedHashMap<String, String>();
         var outer = new LinkedHashMap<String, String>();
         for (var site : topology.objects("sites")) {
@@ -86,7 +86,7 @@ final class TopologyPicture {
     }
 
     /** Bent between two of the ring, so that none runs through a connector. */
-    private static String curve(Shown link, Dot from, Dot to) {
+    private static String curve(JsonView link, Dot from, Dot to) {
         double bend = from.inner() || to.inner() ? 0 : 0.15;
         return format(
                 "<path d='M%.0f %.0f Q%.0f %.0f %.0f %.0f' fill='none' stroke-width='2' %s><title>%s</title></path>%n",

@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.command.DoneAndNext;
-import io.selvedge.command.ExitCode;
-import io.selvedge.rollout.Draft;
-import io.selvedge.rollout.Validation;
+import io.selvedge.apply.ProposedChange;
+import io.selvedge.apply.Validation;
+import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.cli.support.ExitCode;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -38,7 +38,7 @@ final class ValidateCommand implements Callable<Integer> {
         if (validation.errors().isEmpty()) {
             out.println(validation.good());
         }
-        DoneAndNext.next(out, validation.notes().toArray(String[]::new));
+        CommandSummary.next(out, validation.notes().toArray(String[]::new));
         return (validation.errors().isEmpty() ? ExitCode.DONE : ExitCode.FAILED).code();
     }
 
@@ -48,7 +48,7 @@ final class ValidateCommand implements Callable<Integer> {
             return Validation.of(manifests.place());
         }
         return manifests.areGiven()
-                ? Validation.of(Draft.of(manifests.place(), path, null))
+                ? Validation.of(ProposedChange.of(manifests.place(), path, null))
                 : Validation.alone(path);
     }
 }

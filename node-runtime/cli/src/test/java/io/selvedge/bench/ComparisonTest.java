@@ -4,8 +4,8 @@ package io.selvedge.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.bench.Figure.Unit;
-import io.selvedge.command.OutputOption;
+import io.selvedge.bench.Measurement.Unit;
+import io.selvedge.cli.support.OutputOption;
 import io.selvedge.node.testing.JsonSchemas;
 import java.util.List;
 import java.util.Map;
@@ -52,8 +52,8 @@ class ComparisonTest {
 
     @Test
     void aDeadlineIsNeverTakenForATime() {
-        var waited = new Figure("quiet", "all answer", Unit.SECONDS_AT_LEAST, 900);
-        var took = new Figure("quiet", "all answer", Unit.SECONDS, 180);
+        var waited = new Measurement("quiet", "all answer", Unit.SECONDS_AT_LEAST, 900);
+        var took = new Measurement("quiet", "all answer", Unit.SECONDS, 180);
         var compared =
                 new Comparison(
                         new Series("now", List.of(List.of(took))),
@@ -76,8 +76,9 @@ class ComparisonTest {
                 DoubleStream.of(values)
                         .mapToObj(value ->
                                 List.of(
-                                        new Figure("rss", "memory", Unit.BYTES, value * (1 << 20)),
-                                        new Figure("cpu", "time", Unit.MILLISECONDS, value)))
+                                        new Measurement(
+                                                "rss", "memory", Unit.BYTES, value * (1 << 20)),
+                                        new Measurement("cpu", "time", Unit.MILLISECONDS, value)))
                         .toList());
     }
 }

@@ -5,9 +5,9 @@ package io.selvedge.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchException;
 
-import io.selvedge.command.ExitCode;
-import io.selvedge.command.Failure;
-import io.selvedge.host.NodeSocket;
+import io.selvedge.cli.node.NodeSocket;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.Failure;
 import io.selvedge.socket.LineServer;
 import java.io.IOException;
 import java.io.PrintWriter;

@@ -7,35 +7,35 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.IntentRouter;
 import io.selvedge.actors.authority.MemoryAuthority;
-import io.selvedge.actors.entity.Mandate;
-import io.selvedge.actors.fabric.Directory;
+import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.fabric.FabricEvent;
+import io.selvedge.actors.fabric.NodeDirectory;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.authority.OfflineRoot;
 import io.selvedge.authority.RegistrationsFolder;
-import io.selvedge.command.ExitCode;
+import io.selvedge.cli.support.ExitCode;
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.fabric.record.RecordSigner;
-import io.selvedge.fabric.record.RecordVerifier;
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.trust.View;
+import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Limits;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.Payload.TrustBundle.Authority;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
+import io.selvedge.node.store.RecordBundleFile;
 import io.selvedge.node.store.RecordFile;
-import io.selvedge.node.store.RecordsFile;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.pki.RecordKeys;
+import io.selvedge.replication.record.RecordSigner;
+import io.selvedge.replication.record.RecordVerifier;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -217,11 +217,11 @@ class AuthorityCommandTest {
         var enrolment = Files.createDirectory(home.resolve("enrolment"));
         Files.writeString(enrolment.resolve("root.pub"), under.recordKey().hex() + "\n");
         AtomicFile.writeSecret(enrolment.resolve("record.key"), of("cloud1").toPem());
-        var trusted = new Authority(authority.recordKey(), new Limits.Everything());
+        var trusted = new Authority(authority.recordKey(), new AuthorityConstraints.Everything());
         var all = new ArrayList<>(published);
         all.removeIf(record -> !record.scope().equals(scope("cloud1")));
         all.add(new OfflineRoot(signer(under), CLUSTER).trust(1, List.of(trusted)));
-        RecordsFile.write(enrolment.resolve("records"), all);
+        RecordBundleFile.write(enrolment.resolve("records"), all);
         Files.writeString(
                 home.resolve("node.conf"),
                 """
@@ -266,7 +266,7 @@ class AuthorityCommandTest {
     }
 
     private View view(String place) throws IOException {
-        var records = RecordsFile.read(folder.resolve(place).resolve("enrolment/records"));
+        var records = RecordBundleFile.read(folder.resolve(place).resolve("enrolment/records"));
         return View.of(
                 records.stream().flatMap(record -> record.statement().stream()).toList(),
                 root.recordKey());
@@ -302,13 +302,13 @@ class AuthorityCommandTest {
                         CLUSTER, cidrs("10.244.0.0/16"), cidrs("10.96.0.0/16"), connectors);
         var router = new IntentRouter(new Intent(fabric, wanted, new TreeMap<>()), keys);
         var host = new MemoryAuthority(CLUSTER, signer(authority), RANDOM);
-        router.intend(Directory.UNBORN, cidrs(), Bytes.of(new byte[32]))
+        router.intend(NodeDirectory.UNBORN, cidrs(), Bytes.of(new byte[32]))
                 .outgoing()
                 .forEach(host::send);
         host.settle();
         router.route(host.directory().orElseThrow()).outgoing().forEach(host::send);
         host.settle();
-        assertThat(host.directory().orElseThrow().mandate()).isEqualTo(new Mandate(1, 1));
+        assertThat(host.directory().orElseThrow().mandate()).isEqualTo(new IntentVersion(1, 1));
         return host.history().stream().flatMap(each -> published(each.event()).stream()).toList();
     }
 

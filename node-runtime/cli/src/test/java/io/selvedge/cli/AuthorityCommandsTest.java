@@ -8,10 +8,10 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.actors.audit.MemoryAuditTrail;
 import io.selvedge.api.AuditApi;
-import io.selvedge.api.Present;
+import io.selvedge.api.LiveStatus;
 import io.selvedge.api.Story;
-import io.selvedge.command.ExitCode;
-import io.selvedge.command.Shown;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.JsonView;
 import io.selvedge.socket.LineServer;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -134,7 +134,7 @@ class AuthorityCommandsTest {
                 new AuditApi(
                         new MemoryAuditTrail(),
                         InstantSource.fixed(Story.END),
-                        () -> new Present(Map.of(), List.of(), null),
+                        () -> new LiveStatus(Map.of(), List.of(), null),
                         Story::inquired);
         open(api);
         for (var command : List.of("status", "topology")) {
@@ -149,7 +149,7 @@ class AuthorityCommandsTest {
         assertThat(run("status")).isZero();
         assertThat(out.toString())
                 .contains("LAST SEEN")
-                .containsPattern("edge1 .*" + Shown.time(Story.END.minusSeconds(60)));
+                .containsPattern("edge1 .*" + JsonView.time(Story.END.minusSeconds(60)));
     }
 
     @Test
@@ -242,7 +242,7 @@ class AuthorityCommandsTest {
 
                         change 5e1f0c3a9b7d2e46 of %s: 1 of 2 nodes carry it
                         """
-                                .formatted(Shown.time(Story.START.plusSeconds(60))));
+                                .formatted(JsonView.time(Story.START.plusSeconds(60))));
     }
 
     @Test

@@ -4,7 +4,7 @@ package io.selvedge.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.command.ExitCode;
+import io.selvedge.cli.support.ExitCode;
 import io.selvedge.node.testing.JsonSchemas;
 import java.io.IOException;
 import java.io.PrintWriter;

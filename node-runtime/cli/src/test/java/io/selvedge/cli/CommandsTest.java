@@ -5,9 +5,9 @@ package io.selvedge.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
-import io.selvedge.command.ExitCode;
-import io.selvedge.host.NamedCommands;
-import io.selvedge.host.NodeMain;
+import io.selvedge.cli.node.NamedCommands;
+import io.selvedge.cli.node.NodeMain;
+import io.selvedge.cli.support.ExitCode;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;

@@ -6,13 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.actors.intent.Declared;
-import io.selvedge.actors.intent.IntentReading;
-import io.selvedge.command.ExitCode;
+import io.selvedge.actors.intent.IntentResult;
+import io.selvedge.apply.DemoPlace;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.manifests.EffectiveIntent;
 import io.selvedge.manifests.FolderIntent;
-import io.selvedge.manifests.StandingIntent;
-import io.selvedge.manifests.WantedId;
+import io.selvedge.manifests.IntentHash;
 import io.selvedge.node.testing.JsonSchemas;
-import io.selvedge.rollout.DemoPlace;
 import io.selvedge.socket.LineServer;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -208,8 +208,8 @@ class ManifestsCommandsTest {
     private static String wanted() {
         var declared = (Declared.Whole) new FolderIntent(demo.manifests()).declared();
         var lastGood = demo.folder().resolve("authority/last-good-manifests");
-        var reading = new StandingIntent(lastGood, _ -> List.of()).look("", declared);
-        return WantedId.of(((IntentReading.Loaded) reading).good());
+        var reading = new EffectiveIntent(lastGood, _ -> List.of()).look("", declared);
+        return IntentHash.of(((IntentResult.Loaded) reading).good());
     }
 
     private int run(String... args) {

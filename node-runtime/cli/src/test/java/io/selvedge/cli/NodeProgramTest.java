@@ -4,7 +4,7 @@ package io.selvedge.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.rollout.DemoPlace;
+import io.selvedge.apply.DemoPlace;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

@@ -4,7 +4,7 @@ package io.selvedge.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.host.PlainQuestion;
+import io.selvedge.cli.node.FastPathArgs;
 import io.selvedge.socket.LineServer;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -62,7 +62,7 @@ class PlainQuestionTest {
                 Path.of(socket() + ".settings"),
                 "selvedge.node { name = a, data-dir = \"%s\" }".formatted(folder));
         var words = words(typed);
-        var question = Objects.requireNonNull(PlainQuestion.of(words));
+        var question = Objects.requireNonNull(FastPathArgs.of(words));
         for (var answer : List.of(BROKEN, REFUSED)) {
             var plainly =
                     ending(
@@ -114,12 +114,12 @@ class PlainQuestionTest {
                 "status --api https://a --enrolment b"
             })
     void allElseIsLeftToPicocli(String typed) {
-        assertThat(PlainQuestion.of(words(typed))).isNull();
+        assertThat(FastPathArgs.of(words(typed))).isNull();
     }
 
     @Test
     void soIsAPathThatCannotBeOne() {
-        var question = Objects.requireNonNull(PlainQuestion.of("status", "--config", "a\0b"));
+        var question = Objects.requireNonNull(FastPathArgs.of("status", "--config", "a\0b"));
 
         assertThat(question.answer(Selvedge::answer)).isNull();
     }

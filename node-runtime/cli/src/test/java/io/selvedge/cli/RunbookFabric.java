@@ -5,22 +5,15 @@ package io.selvedge.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.actors.authority.EntityCores;
-import io.selvedge.actors.intent.IntentReading;
+import io.selvedge.actors.behavior.IntentReconciler;
+import io.selvedge.actors.behavior.LocalEntities;
+import io.selvedge.actors.intent.IntentResult;
 import io.selvedge.actors.persistence.Journal;
-import io.selvedge.actors.persistence.JournalClaim;
-import io.selvedge.actors.shell.Feed;
-import io.selvedge.actors.shell.LocalEntities;
+import io.selvedge.actors.persistence.JournalModeCheck;
 import io.selvedge.authority.AuthoritySettings;
 import io.selvedge.authority.RecordKeyFile;
 import io.selvedge.authority.RegistrationsFolder;
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.fabric.gossip.GossipSettings;
-import io.selvedge.fabric.index.RecordSet;
-import io.selvedge.fabric.node.FabricEffect;
-import io.selvedge.fabric.node.FabricInput;
-import io.selvedge.fabric.node.FabricNode;
-import io.selvedge.fabric.record.RecordVerifier;
-import io.selvedge.fabric.trust.View;
 import io.selvedge.manifests.FolderIntent;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Bytes;
@@ -32,6 +25,13 @@ import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.store.RecordFile;
 import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.plan.Planner;
+import io.selvedge.replication.gossip.GossipSettings;
+import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.node.FabricEffect;
+import io.selvedge.replication.node.FabricInput;
+import io.selvedge.replication.node.RecordReplica;
+import io.selvedge.replication.record.RecordVerifier;
+import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -72,7 +72,7 @@ final class RunbookFabric implements AutoCloseable {
         final NodeSettings settings;
         final Identity identity;
         final RecordFile file;
-        final FabricNode node;
+        final RecordReplica node;
         private @Nullable View planned;
         private Set<Subject> tunnels = Set.of();
 
@@ -82,8 +82,8 @@ final class RunbookFabric implements AutoCloseable {
             var verifier = new RecordVerifier();
             file = RecordFile.open(settings.dataDir().resolve("records"), random, verifier);
             node =
-                    new FabricNode(
-                            new FabricNode.Self(
+                    new RecordReplica(
+                            new RecordReplica.Self(
                                     identity.subject(), identity.signer(), identity.root()),
                             new RecordSet(file.load().records()),
                             new Version(1, 0),
@@ -135,7 +135,10 @@ final class RunbookFabric implements AutoCloseable {
         return life(name).node.view();
     }
 
-    /** What a running cloud node does with its manifests, as {@code FolderFeed}; then all hear. */
+    /**
+     * What a running cloud node does with its manifests, as {@code IntentController}; then all
+     * hear.
+     */
     void govern(String name) throws Exception {
         var life = life(name);
         var settings = AuthoritySettings.of(life.settings);
@@ -144,16 +147,16 @@ final class RunbookFabric implements AutoCloseable {
         assertThat(life.node.view().isAuthority(signer.key())).as("%s is obeyed", name).isTrue();
         assertThat(life.node.view().isRevoked(signer.key())).as("%s is revoked", name).isFalse();
         var read = new FolderIntent(folders.intent()).read();
-        assertThat(read).isInstanceOf(IntentReading.Loaded.class);
-        var intent = ((IntentReading.Loaded) read).intent();
+        assertThat(read).isInstanceOf(IntentResult.Loaded.class);
+        var intent = ((IntentResult.Loaded) read).intent();
         var keys = new RegistrationsFolder(folders.registrations()).read().byNode();
         var cluster = intent.fabric().cluster();
-        var claim = new JournalClaim(cluster, name, new TreeSet<>(List.of(name)));
+        var claim = new JournalModeCheck(cluster, name, new TreeSet<>(List.of(name)));
         try (var journal = Journal.open(settings.journal(), claim);
                 var entities = new LocalEntities(journal, new EntityCores(cluster, signer))) {
-            var feed = new Feed(entities, cluster, random);
+            var feed = new IntentReconciler(entities, cluster, random);
             feed.find(life.node.records().recordsOf(signer.key()));
-            feed.fulfil(new Feed.Wish(intent, keys, new TreeSet<>()));
+            feed.fulfil(new IntentReconciler.Wish(intent, keys, new TreeSet<>()));
             var published = new FabricInput.Published(feed.published());
             store(life, life.node.on(published, now(), random));
         }

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.Commands;
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Subject;
 import io.selvedge.postgres.PostgresServer;
+import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

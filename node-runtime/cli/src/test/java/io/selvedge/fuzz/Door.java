@@ -15,15 +15,8 @@ import io.selvedge.dns.message.WireAnswer;
 import io.selvedge.dns.zone.ZoneSettings;
 import io.selvedge.dns.zone.Zones;
 import io.selvedge.driver.pods.CriParsers;
-import io.selvedge.explain.Circumstances;
+import io.selvedge.explain.ExplainContext;
 import io.selvedge.explain.Explainer;
-import io.selvedge.fabric.gossip.GossipSettings;
-import io.selvedge.fabric.index.RecordSet;
-import io.selvedge.fabric.node.FabricInput;
-import io.selvedge.fabric.node.FabricNode;
-import io.selvedge.fabric.record.RecordVerifier;
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.service.Services;
 import io.selvedge.join.Invitation;
 import io.selvedge.join.JoinRequest;
 import io.selvedge.manifests.ManifestReader;
@@ -37,6 +30,13 @@ import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.pki.CertificateRequest;
 import io.selvedge.pki.RecordKeys;
 import io.selvedge.plan.service.ServiceFacts;
+import io.selvedge.replication.gossip.GossipSettings;
+import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.node.FabricInput;
+import io.selvedge.replication.node.RecordReplica;
+import io.selvedge.replication.record.RecordVerifier;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.service.Services;
 import io.selvedge.socket.LineServer;
 import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.MalformedRecord;
@@ -148,8 +148,8 @@ enum Door {
                         Story::present,
                         Story::inquired);
         static final SmallFabric FABRIC = new SmallFabric("127.0.86.0/24", 2);
-        static final Circumstances NOW =
-                new Circumstances(
+        static final ExplainContext NOW =
+                new ExplainContext(
                         FABRIC.view(),
                         FABRIC.plan(1),
                         new TreeMap<>(),
@@ -161,7 +161,7 @@ enum Door {
                         new ZoneSettings(DomainName.parse("cluster.local"), 30, List.of()),
                         new ServiceFacts(Services.NONE, FABRIC.view(), FABRIC.plan(1), Map.of()));
         static final ResponseWriter WRITER = new ResponseWriter();
-        static final FabricNode NODE = node();
+        static final RecordReplica NODE = node();
         static final RawDaemon DAEMON = RawDaemon.start(Path.of("target", PROCESS + ".vici"));
         static final Path LINES = lines();
         static final String CA_KEY =
@@ -189,11 +189,11 @@ enum Door {
             NODE.on(new FabricInput.Overheard(announcement), Instant.EPOCH, new Random(1));
         }
 
-        private static FabricNode node() {
+        private static RecordReplica node() {
             var identity = FABRIC.identity(1, Path.of("ike.key"));
             var node =
-                    new FabricNode(
-                            new FabricNode.Self(
+                    new RecordReplica(
+                            new RecordReplica.Self(
                                     identity.subject(), identity.signer(), identity.root()),
                             new RecordSet(),
                             new Version(1, 0),

@@ -36,7 +36,7 @@ final class ApiJson {
         return MAPPER.valueToTree(records);
     }
 
-    static JsonNode status(FabricStatus status, Present present) {
+    static JsonNode status(FabricStatus status, LiveStatus present) {
         ObjectNode body = MAPPER.valueToTree(status);
         for (var node : body.get("nodes")) {
             var last = present.seen().get(node.get("name").textValue());

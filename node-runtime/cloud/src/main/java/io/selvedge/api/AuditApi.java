@@ -9,7 +9,7 @@ import io.selvedge.actors.audit.AuditUnavailable;
 import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.actors.audit.FabricTopology;
 import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.model.Misspelled;
+import io.selvedge.model.DidYouMean;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -36,7 +36,7 @@ public final class AuditApi {
 
     private final AuditTrail trail;
     private final InstantSource clock;
-    private final Supplier<Present> present;
+    private final Supplier<LiveStatus> present;
     private final Function<List<String>, @Nullable String> inquiry;
 
     /**
@@ -46,7 +46,7 @@ public final class AuditApi {
     public AuditApi(
             AuditTrail trail,
             InstantSource clock,
-            Supplier<Present> present,
+            Supplier<LiveStatus> present,
             Function<List<String>, @Nullable String> inquiry) {
         this.trail = trail;
         this.clock = clock;
@@ -79,7 +79,7 @@ public final class AuditApi {
     /** Answers for a path with its query. */
     Answer get(String target) {
         try {
-            var asked = Target.parse(target);
+            var asked = RequestUri.parse(target);
             return switch (asked.path()) {
                 case "/v1/history" -> history(asked);
                 case "/v1/status" ->
@@ -90,7 +90,7 @@ public final class AuditApi {
                                                 status,
                                                 asked.text("at") == null
                                                         ? present.get()
-                                                        : Present.UNKNOWN));
+                                                        : LiveStatus.UNKNOWN));
                 case "/v1/topology" ->
                         standing(asked, status -> ApiJson.of(FabricTopology.of(status)));
                 case "/v1/checks" ->
@@ -130,7 +130,7 @@ public final class AuditApi {
         }
     }
 
-    private Answer inquire(Target asked, String question, String... parameters) {
+    private Answer inquire(RequestUri asked, String question, String... parameters) {
         asked.allow(parameters);
         var words = new ArrayList<>(List.of(question));
         for (var parameter : parameters) {
@@ -139,7 +139,7 @@ public final class AuditApi {
         return Answer.parse(Objects.requireNonNull(inquiry.apply(words)));
     }
 
-    private Answer standing(Target asked, Function<FabricStatus, JsonNode> view) {
+    private Answer standing(RequestUri asked, Function<FabricStatus, JsonNode> view) {
         asked.allow("at");
         var at = asked.instant("at");
         var now = clock.instant();
@@ -165,7 +165,7 @@ public final class AuditApi {
                 : null;
     }
 
-    private Answer history(Target asked) {
+    private Answer history(RequestUri asked) {
         asked.allow("name", "kind", "since", "until", "after", "limit", "notes");
         var query =
                 new AuditTrail.Query(
@@ -199,7 +199,7 @@ public final class AuditApi {
                             .formatted(name));
         }
         var what = kind == null ? "nothing" : "no " + ApiJson.kind(kind);
-        var hint = near.isEmpty() ? "" : "; " + Misspelled.question(near);
+        var hint = near.isEmpty() ? "" : "; " + DidYouMean.question(near);
         var ends = name.replace("|", " and ");
         var problem =
                 ApiJson.problem(

@@ -14,7 +14,7 @@ import akka.http.javadsl.model.headers.TlsSessionInfo;
 import akka.japi.function.Function;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.selvedge.membership.Tenant;
+import io.selvedge.membership.ClusterComponent;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.model.IpAddress;
 import java.security.cert.X509Certificate;
@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * The API over HTTPS on a cloud node's fabric address: both ends prove by a certificate of the
  * fabric's CA who they are. A tenant of the cluster plane; ends with its actor system.
  */
-public final class AuthorityApi implements Tenant {
+public final class AuthorityApi implements ClusterComponent {
     private static final Logger LOG = LoggerFactory.getLogger(AuthorityApi.class);
     private static final Duration AGAIN = Duration.ofSeconds(5);
     private static final Duration LAST_WORDS = Duration.ofSeconds(1);

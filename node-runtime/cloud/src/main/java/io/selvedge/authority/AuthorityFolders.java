@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
-import io.selvedge.kube.source.ApiAccess;
-import io.selvedge.kube.source.IntentKind;
+import io.selvedge.kube.watch.ApiAccess;
+import io.selvedge.kube.watch.IntentKind;
 import java.nio.file.Path;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
-import io.selvedge.fabric.record.Sha256;
+import io.selvedge.replication.record.Sha256;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.Map;

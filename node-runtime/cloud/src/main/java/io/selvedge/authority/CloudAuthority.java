@@ -2,30 +2,30 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
-import io.selvedge.actors.audit.Auditing;
+import io.selvedge.actors.audit.AuditProjections;
 import io.selvedge.actors.audit.JdbcAuditTrail;
 import io.selvedge.actors.authority.EntityCores;
+import io.selvedge.actors.behavior.ShardedEntities;
 import io.selvedge.actors.persistence.Journal;
-import io.selvedge.actors.persistence.JournalClaim;
 import io.selvedge.actors.persistence.JournalException;
+import io.selvedge.actors.persistence.JournalModeCheck;
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.actors.shell.ShardedEntities;
 import io.selvedge.api.AuditApi;
 import io.selvedge.api.AuthorityApi;
-import io.selvedge.api.Present;
+import io.selvedge.api.LiveStatus;
 import io.selvedge.bootstrap.Bootstrap;
 import io.selvedge.bootstrap.CloudPeers;
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.kube.source.ObjectListener;
 import io.selvedge.kube.status.KubernetesStatus;
+import io.selvedge.kube.watch.ObjectListener;
+import io.selvedge.membership.ClusterComponent;
 import io.selvedge.membership.CurrentTls;
-import io.selvedge.membership.Tenant;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
-import io.selvedge.node.HeldByFabric;
 import io.selvedge.node.NodeAuthority;
+import io.selvedge.node.RecordLookup;
 import io.selvedge.node.report.ReportSink;
+import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
@@ -56,17 +56,17 @@ public final class CloudAuthority implements NodeAuthority {
 
     private final Journal journal;
     private final ShardedEntities entities;
-    private final Tenant tenant;
+    private final ClusterComponent tenant;
     private final AuditApi audit;
-    private final @Nullable FolderFeed feed;
+    private final @Nullable IntentController feed;
     private final List<Thread> chores = new CopyOnWriteArrayList<>();
 
     private CloudAuthority(
             Journal journal,
             ShardedEntities entities,
-            Tenant tenant,
+            ClusterComponent tenant,
             AuditApi audit,
-            @Nullable FolderFeed feed) {
+            @Nullable IntentController feed) {
         this.journal = journal;
         this.entities = entities;
         this.tenant = tenant;
@@ -135,7 +135,7 @@ public final class CloudAuthority implements NodeAuthority {
      * @throws IOException when this cannot be, saying what to do; it may be possible later
      */
     public static CloudAuthority open(
-            Parts parts, HeldByFabric held, Consumer<List<SignedRecord>> publish)
+            Parts parts, RecordLookup held, Consumer<List<SignedRecord>> publish)
             throws IOException {
         return open(parts, held, publish, ObjectListener.NOBODY);
     }
@@ -143,7 +143,7 @@ public final class CloudAuthority implements NodeAuthority {
     /** The same, with one who hears of the objects of a Kubernetes cluster that is asked. */
     public static CloudAuthority open(
             Parts parts,
-            HeldByFabric held,
+            RecordLookup held,
             Consumer<List<SignedRecord>> publish,
             ObjectListener objects)
             throws IOException {
@@ -151,15 +151,15 @@ public final class CloudAuthority implements NodeAuthority {
                 RecordKeyFile.read(
                         parts.key(), "every cloud node needs the authority's record key there");
         var cores = new EntityCores(parts.cluster(), signer);
-        var claim = new JournalClaim(parts.cluster(), parts.node(), parts.cloudNodes());
+        var claim = new JournalModeCheck(parts.cluster(), parts.node(), parts.cloudNodes());
         var api = parts.api();
         var tls = new CurrentTls(api.stores());
         try {
             var journal = Journal.open(parts.journal(), claim);
-            var gathered = new GatheredRecords();
+            var gathered = new RecordBatcher();
             gathered.tell(publish);
             var entities = new ShardedEntities(journal, cores, gathered::add);
-            var told = new AtomicReference<>(FolderFeed.Told.NOTHING);
+            var told = new AtomicReference<>(IntentController.Told.NOTHING);
             var audit =
                     new AuditApi(
                             new JdbcAuditTrail(journal.reads()),
@@ -170,7 +170,7 @@ public final class CloudAuthority implements NodeAuthority {
             var feed =
                     parts.folders() == null
                             ? null
-                            : FolderFeed.start(
+                            : IntentController.start(
                                     parts.folders(),
                                     cores,
                                     entities,
@@ -186,10 +186,12 @@ public final class CloudAuthority implements NodeAuthority {
             }
             var tenant =
                     entities.sharding()
-                            .and(new Auditing(journal, () -> feed != null && feed.isBeginning()))
+                            .and(
+                                    new AuditProjections(
+                                            journal, () -> feed != null && feed.isBeginning()))
                             .and(doors(parts, tls, audit, journal));
             if (status != null) {
-                tenant = tenant.and(new SingleDuty("kubernetes-status", status::writes));
+                tenant = tenant.and(new SingletonRole("kubernetes-status", status::writes));
             }
             return new CloudAuthority(journal, entities, tenant, audit, feed);
         } catch (JournalException refused) {
@@ -198,7 +200,8 @@ public final class CloudAuthority implements NodeAuthority {
     }
 
     /** Where other cloud nodes ask this one: for what was decided, and for its cluster. */
-    private static Tenant doors(Parts parts, CurrentTls tls, AuditApi audit, Journal journal) {
+    private static ClusterComponent doors(
+            Parts parts, CurrentTls tls, AuditApi audit, Journal journal) {
         var api = parts.api();
         var bootstrap =
                 new Bootstrap(
@@ -219,8 +222,8 @@ public final class CloudAuthority implements NodeAuthority {
                         cluster.access(), new KubernetesStatus.Nodes(api.inquiry(), api.seen()));
     }
 
-    private static Present present(Map<String, Instant> seen, FolderFeed.Told told) {
-        return new Present(seen, told.problems(), told.wanted());
+    private static LiveStatus present(Map<String, Instant> seen, IntentController.Told told) {
+        return new LiveStatus(seen, told.problems(), told.wanted());
     }
 
     @Override
@@ -236,7 +239,7 @@ public final class CloudAuthority implements NodeAuthority {
     }
 
     @Override
-    public Tenant tenant() {
+    public ClusterComponent tenant() {
         return tenant;
     }
 

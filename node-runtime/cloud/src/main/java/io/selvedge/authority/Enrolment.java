@@ -3,18 +3,16 @@
 package io.selvedge.authority;
 
 import io.selvedge.actors.authority.EntityCores;
-import io.selvedge.actors.intent.IntentReading;
+import io.selvedge.actors.behavior.IntentReconciler;
+import io.selvedge.actors.behavior.IntentReconciler.Wish;
+import io.selvedge.actors.behavior.LocalEntities;
+import io.selvedge.actors.intent.IntentResult;
 import io.selvedge.actors.intent.ManifestError;
-import io.selvedge.actors.intent.OthersRanges;
+import io.selvedge.actors.intent.ReservedCidrs;
 import io.selvedge.actors.persistence.Journal;
-import io.selvedge.actors.persistence.JournalClaim;
 import io.selvedge.actors.persistence.JournalException;
+import io.selvedge.actors.persistence.JournalModeCheck;
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.actors.shell.Feed;
-import io.selvedge.actors.shell.Feed.Wish;
-import io.selvedge.actors.shell.LocalEntities;
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.record.Statement;
 import io.selvedge.manifests.FolderIntent;
 import io.selvedge.manifests.LastGoodFile;
 import io.selvedge.model.Cidr;
@@ -24,6 +22,8 @@ import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.TrustBundle;
 import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -75,9 +75,9 @@ public final class Enrolment {
             throws IOException {
         var registrations = new RegistrationsFolder(folders.registrations()).read();
         return switch (new FolderIntent(folders.intent()).read()) {
-            case IntentReading.Refused(var errors) -> new Result.Refused(errors);
-            case IntentReading.Unreadable(var reason) -> new Result.Unreadable(reason);
-            case IntentReading.Loaded(var intent, _, var good) -> {
+            case IntentResult.Refused(var errors) -> new Result.Refused(errors);
+            case IntentResult.Unreadable(var reason) -> new Result.Unreadable(reason);
+            case IntentResult.Loaded(var intent, _, var good) -> {
                 var result =
                         run(
                                 folders,
@@ -85,7 +85,7 @@ public final class Enrolment {
                                 new Wish(
                                         registrations.without(intent),
                                         registrations.byNode(),
-                                        new OthersRanges(good).and(localRoutes)),
+                                        new ReservedCidrs(good).and(localRoutes)),
                                 registrations.problems());
                 new LastGoodFile(folders.lastGood()).write(good);
                 yield result;
@@ -98,14 +98,14 @@ public final class Enrolment {
             throws IOException {
         var cluster = wish.intent().fabric().cluster();
         var cores = new EntityCores(cluster, RecordKeyFile.read(folders.key()));
-        var claim = new JournalClaim(cluster, ENROLLER, new TreeSet<>(List.of(ENROLLER)));
+        var claim = new JournalModeCheck(cluster, ENROLLER, new TreeSet<>(List.of(ENROLLER)));
         try (var journal = Journal.open(settings, claim);
                 var entities = new LocalEntities(journal, cores)) {
-            var feed = new Feed(entities, cluster, new SecureRandom());
+            var feed = new IntentReconciler(entities, cluster, new SecureRandom());
             var all = new ArrayList<>(problems);
             all.addAll(feed.fulfil(wish));
             return new Result.Enrolled(feed.published(), all);
-        } catch (JournalException | Feed.Unanswered refused) {
+        } catch (JournalException | IntentReconciler.Unanswered refused) {
             throw new IOException(refused.getMessage(), refused);
         } catch (InterruptedException stopped) {
             Thread.currentThread().interrupt();
@@ -129,7 +129,7 @@ public final class Enrolment {
 
     private static boolean concerns(
             SignedRecord record, String node, SortedSet<Subject> connectors) {
-        return switch (record.statement().map(Statement::payload).orElse(null)) {
+        return switch (record.statement().map(DecodedRecord::payload).orElse(null)) {
             case TrustBundle _, FabricSettings _ -> true;
             case NodeGrant grant ->
                     grant.name().equals(node)
@@ -142,7 +142,7 @@ public final class Enrolment {
     private static List<Payload> payloads(Collection<SignedRecord> records) {
         return records.stream()
                 .flatMap(record -> record.statement().stream())
-                .map(Statement::payload)
+                .map(DecodedRecord::payload)
                 .toList();
     }
 }

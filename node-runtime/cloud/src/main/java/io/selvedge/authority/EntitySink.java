@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
+import io.selvedge.actors.behavior.Entities;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.entity.CommandEnvelope;
-import io.selvedge.actors.shell.Entities;
 import io.selvedge.model.Subject;
 import io.selvedge.node.report.ReportSink;
 import io.selvedge.report.Receipt;

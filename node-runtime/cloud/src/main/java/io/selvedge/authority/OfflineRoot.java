@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.record.Signer;
 import io.selvedge.model.Payload.TrustBundle;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.Signer;
 import java.util.List;
 
 /**

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
-import io.selvedge.fabric.record.RecordSigner;
 import io.selvedge.file.SecretFile;
 import io.selvedge.pki.RecordKeys;
+import io.selvedge.replication.record.RecordSigner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -12,8 +12,8 @@ import akka.management.cluster.bootstrap.ClusterBootstrap;
 import akka.management.javadsl.AkkaManagement;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.selvedge.membership.Host;
-import io.selvedge.membership.Tenant;
+import io.selvedge.membership.AkkaHost;
+import io.selvedge.membership.ClusterComponent;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.model.IpAddress;
 import java.util.Map;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * asks those whom the records name for a cluster that is there; this decides who forms one, unless
  * a node knows of no other. Thread-safe.
  */
-public final class Bootstrap implements Tenant {
+public final class Bootstrap implements ClusterComponent {
     private final Door door;
     private final CloudPeers peers;
     private final BooleanSupplier claim;
@@ -59,7 +59,7 @@ public final class Bootstrap implements Tenant {
     @Override
     public Config settings() {
         return ConfigFactory.parseMap(
-                        Map.of("hostname", Host.of(door.address()), "port", door.port()))
+                        Map.of("hostname", AkkaHost.of(door.address()), "port", door.port()))
                 .atPath("akka.management.http")
                 .withFallback(RunningPods.settings(peers.account()))
                 .withFallback(ConfigFactory.parseResources(Bootstrap.class, "bootstrap.conf"));

@@ -11,7 +11,7 @@ import akka.management.cluster.bootstrap.JoinOtherSeedNodes;
 import akka.management.cluster.bootstrap.JoinSelf;
 import akka.management.cluster.bootstrap.KeepProbing;
 import akka.management.cluster.bootstrap.SeedNodesObservation;
-import io.selvedge.membership.Host;
+import io.selvedge.membership.AkkaHost;
 import io.selvedge.model.IpAddress;
 import java.time.Duration;
 import java.util.List;
@@ -35,7 +35,7 @@ final class ClusterSearch {
     private final BooleanSupplier claim;
     private final long began = System.nanoTime();
     private Set<Address> joining = Set.of();
-    private @Nullable RollCall said;
+    private @Nullable SeedElection said;
 
     ClusterSearch(ActorSystem system, IpAddress self, CloudPeers peers, BooleanSupplier claim) {
         this.cluster = Cluster.get(system);
@@ -81,8 +81,8 @@ final class ClusterSearch {
         var known = peers.all();
         known.add(self);
         var answering = new TreeSet<>(Set.of(self));
-        answers.forEach(answer -> answering.add(Host.parse(answer.contactPoint().host())));
-        var call = new RollCall(self, known, peers.on(pods.addresses()), answering);
+        answers.forEach(answer -> answering.add(AkkaHost.parse(answer.contactPoint().host())));
+        var call = new SeedElection(self, known, peers.on(pods.addresses()), answering);
         var waited = Duration.ofNanos(System.nanoTime() - began);
         if (waited.compareTo(UNUSUAL) > 0 && !call.equals(said)) {
             LOG.warn("no cluster yet: of the cloud nodes {}, these answer: {}", known, answering);

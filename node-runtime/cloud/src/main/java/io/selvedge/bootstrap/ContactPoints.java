@@ -7,7 +7,7 @@ import akka.discovery.Discovery;
 import akka.discovery.Lookup;
 import akka.discovery.ServiceDiscovery;
 import akka.dispatch.Futures;
-import io.selvedge.membership.Host;
+import io.selvedge.membership.AkkaHost;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import scala.Option;
@@ -39,7 +39,8 @@ public final class ContactPoints extends ServiceDiscovery {
         var targets =
                 search().contactPoints().stream()
                         .map(node ->
-                                new ResolvedTarget(Host.of(node), Option.empty(), Option.empty()))
+                                new ResolvedTarget(
+                                        AkkaHost.of(node), Option.empty(), Option.empty()))
                         .toList();
         return Futures.successful(
                 new Resolved(lookup.serviceName(), CollectionConverters.asScala(targets).toList()));

@@ -3,16 +3,15 @@
 package io.selvedge.cloud;
 
 import com.typesafe.config.Config;
-import io.selvedge.authority.AuthorityRehearsal;
 import io.selvedge.authority.AuthoritySettings;
 import io.selvedge.authority.CloudAuthority;
+import io.selvedge.authority.CloudCdsTraining;
 import io.selvedge.authority.RecordKeyFile;
 import io.selvedge.bootstrap.CloudPeers;
-import io.selvedge.enrolment.AuthorityFolder;
-import io.selvedge.enrolment.Lifetime;
-import io.selvedge.enrolment.Renewer;
-import io.selvedge.enrolment.TokenSettings;
-import io.selvedge.fabric.trust.View;
+import io.selvedge.enrollment.AuthorityFolder;
+import io.selvedge.enrollment.Lifetime;
+import io.selvedge.enrollment.Renewer;
+import io.selvedge.enrollment.TokenSettings;
 import io.selvedge.kube.operator.ClusterObjects;
 import io.selvedge.kube.operator.Operator;
 import io.selvedge.membership.ClusterSettings;
@@ -20,6 +19,7 @@ import io.selvedge.membership.TlsStores;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.NodeAuthority;
 import io.selvedge.node.settings.NodeSettings;
+import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,7 +45,8 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
                             .on(cluster.access()));
         }
         if (tokens != null) {
-            authority.runs("token-door", new TokenDoor(tokens, node, host, authority::wanted));
+            authority.runs(
+                    "token-door", new TokenJoinServer(tokens, node, host, authority::wanted));
         }
         if (settings.folders() != null) {
             var renewer =
@@ -62,7 +63,7 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
     @Override
     public NodeAuthority rehearse(Path folder, ClusterSettings place, Runnable granted)
             throws IOException {
-        return AuthorityRehearsal.open(folder, place, granted);
+        return CloudCdsTraining.open(folder, place, granted);
     }
 
     private static CloudAuthority.Parts parts(

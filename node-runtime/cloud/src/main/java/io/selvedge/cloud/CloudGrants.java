@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.cloud;
 
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Role;
 import io.selvedge.pki.IkeKeys;
+import io.selvedge.replication.trust.View;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Map;

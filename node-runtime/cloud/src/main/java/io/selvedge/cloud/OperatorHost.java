@@ -3,11 +3,11 @@
 package io.selvedge.cloud;
 
 import io.selvedge.authority.CloudAuthority;
-import io.selvedge.enrolment.Inviting;
-import io.selvedge.enrolment.TokenSettings;
-import io.selvedge.kube.model.Welcome;
+import io.selvedge.enrollment.InvitationIssuer;
+import io.selvedge.enrollment.TokenSettings;
+import io.selvedge.kube.model.JoinConfig;
 import io.selvedge.kube.operator.Operator;
-import io.selvedge.kube.status.AskedNodes;
+import io.selvedge.kube.status.NodePollResult;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.node.NodeAuthority;
@@ -54,30 +54,30 @@ record OperatorHost(
     }
 
     @Override
-    public Welcome welcome(List<String> edges) throws IOException {
+    public JoinConfig welcome(List<String> edges) throws IOException {
         var own = host.identity();
         var audience = TokenSettings.audience(own.subject().cluster());
-        var hosts = Inviting.hosts(own.grant().name(), Objects.requireNonNull(wanted()));
+        var hosts = InvitationIssuer.hosts(own.grant().name(), Objects.requireNonNull(wanted()));
         if (tokens == null || hosts.isEmpty()) {
-            return new Welcome(own.root().hex(), "", audience, Map.of());
+            return new JoinConfig(own.root().hex(), "", audience, Map.of());
         }
         int port = tokens.port();
         var inviting =
-                new Inviting(
-                        TokenDoor.enrolment(tokens, host),
+                new InvitationIssuer(
+                        TokenJoinServer.enrolment(tokens, host),
                         hosts.stream().map(each -> each + ":" + port).toList(),
                         own.grant().ikeKey());
         var invitations = new TreeMap<String, String>();
         inviting.keepInvited(edges, Instant.now())
                 .forEach(each -> invitations.put(each.node(), each.token()));
-        return new Welcome(own.root().hex(), inviting.entrance().text(), audience, invitations);
+        return new JoinConfig(own.root().hex(), inviting.entrance().text(), audience, invitations);
     }
 
     @Override
-    public Map<String, AskedNodes.Told> ask() {
+    public Map<String, NodePollResult.Told> ask() {
         return Optional.ofNullable(host.inquiry().apply(List.of("checks")))
-                .flatMap(AskedNodes::parse)
-                .map(AskedNodes::nodes)
+                .flatMap(NodePollResult::parse)
+                .map(NodePollResult::nodes)
                 .orElseGet(TreeMap::new);
     }
 

@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.cloud;
 
-import io.selvedge.enrolment.Renewer;
-import io.selvedge.fabric.trust.View;
+import io.selvedge.enrollment.Renewer;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.node.NodeAuthority;
+import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

@@ -6,9 +6,9 @@ import io.selvedge.actors.intent.Declaration;
 import io.selvedge.actors.intent.Declared;
 import io.selvedge.actors.intent.Declared.Rejection;
 import io.selvedge.actors.intent.IntentAssembly;
-import io.selvedge.actors.intent.IntentReading;
+import io.selvedge.actors.intent.IntentResult;
 import io.selvedge.actors.intent.LastGood;
-import io.selvedge.actors.intent.SourcePlace;
+import io.selvedge.actors.intent.SourceLocation;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -48,9 +48,9 @@ public record FolderIntent(Path folder) {
     }
 
     /** The intent when all of it is good, else every error. */
-    public IntentReading read(HostResolver resolver) {
+    public IntentResult read(HostResolver resolver) {
         return switch (declared()) {
-            case Declared.Unreadable(var reason) -> new IntentReading.Unreadable(reason);
+            case Declared.Unreadable(var reason) -> new IntentResult.Unreadable(reason);
             case Declared.Whole whole -> {
                 var hosts = whole.declarations().stream().flatMap(Declaration::hosts);
                 var addresses = resolver.resolveAll(hosts.toList(), new TreeMap<>());
@@ -60,7 +60,7 @@ public record FolderIntent(Path folder) {
         };
     }
 
-    public IntentReading read() {
+    public IntentResult read() {
         return read(HostResolver.ofThisMachine());
     }
 
@@ -82,7 +82,7 @@ public record FolderIntent(Path folder) {
                 rejections.addAll(read.rejections());
             } catch (CharacterCodingException notText) {
                 var error =
-                        new SourcePlace(file, 1, 1, "")
+                        new SourceLocation(file, 1, 1, "")
                                 .error("is not UTF-8 text", "save it as UTF-8");
                 rejections.add(new Rejection("", error));
             }

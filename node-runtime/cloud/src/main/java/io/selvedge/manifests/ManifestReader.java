@@ -6,8 +6,8 @@ import io.selvedge.actors.intent.Declaration;
 import io.selvedge.actors.intent.Declared;
 import io.selvedge.actors.intent.Declared.Rejection;
 import io.selvedge.actors.intent.ManifestError;
-import io.selvedge.actors.intent.SourcePlace;
-import io.selvedge.model.Misspelled;
+import io.selvedge.actors.intent.SourceLocation;
+import io.selvedge.model.DidYouMean;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -38,7 +38,7 @@ public final class ManifestReader {
         }
         if (documents.get() == 0) {
             var nothing =
-                    new SourcePlace(file, 1, 1, "")
+                    new SourceLocation(file, 1, 1, "")
                             .error(
                                     "declares nothing",
                                     "remove the file if what it declared shall go");
@@ -90,11 +90,11 @@ public final class ManifestReader {
             case "v1 Node" -> NodeManifest.read(fields, leftOut);
             case "v1 Service" -> ServiceManifests.service(fields);
             case "discovery.k8s.io/v1 EndpointSlice" -> ServiceManifests.endpoints(fields);
-            case "fabedge.io/v1alpha1 Community" -> OwnManifests.community(fields);
-            case "fabedge.io/v1alpha1 Cluster" -> OwnManifests.cluster(fields);
-            case "selvedge.io/v1alpha1 Fabric" -> OwnManifests.fabric(fields, leftOut);
+            case "fabedge.io/v1alpha1 Community" -> CustomResourceParser.community(fields);
+            case "fabedge.io/v1alpha1 Cluster" -> CustomResourceParser.cluster(fields);
+            case "selvedge.io/v1alpha1 Fabric" -> CustomResourceParser.fabric(fields, leftOut);
             case "networking.k8s.io/v1 ServiceCIDR" -> ServiceManifests.cidrs(fields);
-            case "selvedge.io/v1alpha1 Lab" -> OwnManifests.lab(fields);
+            case "selvedge.io/v1alpha1 Lab" -> CustomResourceParser.lab(fields);
             case "crd.projectcalico.org/v1 IPAMBlock" -> CalicoManifests.block(fields);
             case "crd.projectcalico.org/v1 IPPool" -> CalicoManifests.pool(fields);
             default -> throw unknown(type.apiVersion(), type.kind());
@@ -105,14 +105,14 @@ public final class ManifestReader {
             throws ManifestFault {
         var wanted = ManifestObject.KINDS.get(kind.text());
         if (wanted == null) {
-            var near = Misspelled.near(kind.text(), ManifestObject.KINDS.keySet());
+            var near = DidYouMean.near(kind.text(), ManifestObject.KINDS.keySet());
             return kind.fault(
                     "'%s' of %s is not a kind that Selvedge reads"
                             .formatted(kind.text(), apiVersion.text()),
                     near.isEmpty()
                             ? "use Fabric, Node, Community, Service, EndpointSlice or Cluster, or"
                                     + " move the document out of this folder"
-                            : Misspelled.question(near));
+                            : DidYouMean.question(near));
         }
         return apiVersion.fault(
                 "'%s' is not the version of %s".formatted(apiVersion.text(), kind.text()),

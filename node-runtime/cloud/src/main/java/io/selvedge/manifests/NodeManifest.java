@@ -8,9 +8,9 @@ import io.selvedge.actors.intent.Located;
 import io.selvedge.actors.intent.ManifestError;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudAccess;
+import io.selvedge.model.DidYouMean;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Misspelled;
 import io.selvedge.model.Role;
 import java.util.ArrayList;
 import java.util.List;
@@ -175,13 +175,13 @@ public final class NodeManifest {
         for (var label : labels.entrySet()) {
             var role = label.getKey().replace(ROLE, "").toLowerCase(Locale.ROOT);
             if (label.getKey().startsWith(ROLE)
-                    && !Misspelled.near(role, List.of("edge")).isEmpty()) {
+                    && !DidYouMean.near(role, List.of("edge")).isEmpty()) {
                 throw new ManifestFault(
                         label.getValue()
                                 .place()
                                 .error(
                                         "is no role that Selvedge knows, and would leave this a cloud node",
-                                        Misspelled.question(List.of(EDGE))));
+                                        DidYouMean.question(List.of(EDGE))));
             }
         }
     }

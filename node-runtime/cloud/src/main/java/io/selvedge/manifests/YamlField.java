@@ -3,8 +3,8 @@
 package io.selvedge.manifests;
 
 import io.selvedge.actors.intent.Located;
-import io.selvedge.actors.intent.SourcePlace;
-import io.selvedge.model.Misspelled;
+import io.selvedge.actors.intent.SourceLocation;
+import io.selvedge.model.DidYouMean;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -41,7 +41,7 @@ public record YamlField(String file, String path, Node node) {
     /** The fault of a file that is longer than what is read. */
     static ManifestFault tooLong(String file) {
         return new ManifestFault(
-                new SourcePlace(file, 1, 1, "")
+                new SourceLocation(file, 1, 1, "")
                         .error(
                                 "is longer than %d MiB".formatted(LENGTH_MAX >> 20),
                                 "make several files of it"));
@@ -84,7 +84,7 @@ public record YamlField(String file, String path, Node node) {
         } catch (MarkedYamlEngineException syntax) {
             throw notYaml(placeOf(file, "", syntax.getProblemMark()), syntax.getProblem());
         } catch (YamlEngineException other) {
-            throw notYaml(new SourcePlace(file, 1, 1, ""), other.getMessage());
+            throw notYaml(new SourceLocation(file, 1, 1, ""), other.getMessage());
         }
     }
 
@@ -94,7 +94,7 @@ public record YamlField(String file, String path, Node node) {
         return new YamlField(file, "", plain.represent(object));
     }
 
-    public SourcePlace place() {
+    public SourceLocation place() {
         return placeOf(node, path);
     }
 
@@ -162,10 +162,10 @@ public record YamlField(String file, String path, Node node) {
     private String fix(String unknown, Set<String> known) throws ManifestFault {
         var missing = new TreeSet<>(known);
         missing.removeAll(fields().keySet());
-        var near = Misspelled.near(unknown, missing);
+        var near = DidYouMean.near(unknown, missing);
         return near.isEmpty()
                 ? "remove it; known here: " + String.join(", ", new TreeSet<>(known))
-                : Misspelled.question(near);
+                : DidYouMean.question(near);
     }
 
     public List<YamlField> items() throws ManifestFault {
@@ -264,17 +264,17 @@ public record YamlField(String file, String path, Node node) {
         return path.isEmpty() ? name : path + "." + name;
     }
 
-    private SourcePlace placeOf(Node at, String field) {
+    private SourceLocation placeOf(Node at, String field) {
         return placeOf(file, field, at.getStartMark());
     }
 
-    private static SourcePlace placeOf(String file, String field, Optional<Mark> mark) {
+    private static SourceLocation placeOf(String file, String field, Optional<Mark> mark) {
         int line = mark.map(Mark::getLine).orElse(-1);
         int column = mark.map(Mark::getColumn).orElse(-1);
-        return new SourcePlace(file, line + 1, column + 1, field);
+        return new SourceLocation(file, line + 1, column + 1, field);
     }
 
-    private static ManifestFault notYaml(SourcePlace place, @Nullable String problem) {
+    private static ManifestFault notYaml(SourceLocation place, @Nullable String problem) {
         var language = place.file().endsWith(".json") ? "JSON" : "YAML";
         return new ManifestFault(
                 place.error("is not %s: %s".formatted(language, problem), "correct the syntax"));

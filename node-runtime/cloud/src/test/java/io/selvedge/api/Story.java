@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.api;
 
+import io.selvedge.actors.audit.AuditEvent;
 import io.selvedge.actors.audit.AuditTrail;
 import io.selvedge.actors.audit.Fact;
-import io.selvedge.actors.audit.Happening;
+import io.selvedge.actors.audit.FactChange;
 import io.selvedge.actors.audit.HistoryEntry;
 import io.selvedge.actors.audit.MemoryAuditTrail;
-import io.selvedge.actors.audit.Standing;
 import io.selvedge.actors.audit.TunnelHealth;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
@@ -50,8 +50,8 @@ public final class Story {
     }
 
     /** One of the nodes answered a minute before the end, and a manifest is wrong. */
-    public static Present present() {
-        return new Present(
+    public static LiveStatus present() {
+        return new LiveStatus(
                 Map.of("edge1", END.minusSeconds(60)),
                 List.of("a.yaml:1:1: is wrong; mend it"),
                 "5e1f0c3a9b7d2e46");
@@ -157,7 +157,7 @@ public final class Story {
         return List.of("beijing/uid-1", "beijing/uid-2");
     }
 
-    private static Happening fabric() {
+    private static AuditEvent fabric() {
         var fact =
                 new Fact.OfFabric(
                         "beijing",
@@ -167,7 +167,7 @@ public final class Story {
         return named(EntityKind.CLUSTER, "beijing", fact);
     }
 
-    private static Happening node(int number, String site) {
+    private static AuditEvent node(int number, String site) {
         var name = "edge" + number;
         var fact = new Fact.OfNode(name, List.of("edge"), site, "", "", List.of("line"), List.of());
         return happening(
@@ -177,11 +177,11 @@ public final class Story {
                 null,
                 "declared",
                 name + " is wanted",
-                new Standing("wanted", fact),
+                new FactChange("wanted", fact),
                 name);
     }
 
-    private static Happening named(EntityKind kind, String id, Fact fact) {
+    private static AuditEvent named(EntityKind kind, String id, Fact fact) {
         return happening(
                 new EntityId(kind, id),
                 1,
@@ -189,11 +189,11 @@ public final class Story {
                 null,
                 "declared",
                 "it is wanted",
-                new Standing("wanted", fact),
+                new FactChange("wanted", fact),
                 null);
     }
 
-    private static Happening tunnel(
+    private static AuditEvent tunnel(
             long sequence, long second, TunnelHealth health, String event, String says) {
         var reporter = "beijing/uid-1";
         return happening(
@@ -203,18 +203,18 @@ public final class Story {
                 reporter,
                 event,
                 says,
-                new Standing(reporter, new Fact.TunnelEnd(reporter, health, says)),
+                new FactChange(reporter, new Fact.TunnelEnd(reporter, health, says)),
                 null);
     }
 
-    private static Happening happening(
+    private static AuditEvent happening(
             EntityId entity,
             long sequence,
             long second,
             @Nullable String reporter,
             String event,
             String says,
-            Standing standing,
+            FactChange standing,
             @Nullable String name) {
         var at = START.plusSeconds(second);
         var entry =
@@ -229,6 +229,6 @@ public final class Story {
                         reporter,
                         reporter == null ? null : CAUSE,
                         "{\"event\":\"" + event + "\"}");
-        return new Happening(entry, List.of(standing), name);
+        return new AuditEvent(entry, List.of(standing), name);
     }
 }

@@ -5,7 +5,6 @@ package io.selvedge.authority;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Community;
@@ -13,6 +12,7 @@ import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Slot;
 import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.postgres.PostgresServer;
+import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

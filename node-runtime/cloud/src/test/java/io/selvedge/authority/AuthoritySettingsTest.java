@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.AuthorityFolders.ClusterSource;
-import io.selvedge.kube.source.ApiAccess;
-import io.selvedge.kube.source.IntentKind;
+import io.selvedge.kube.watch.ApiAccess;
+import io.selvedge.kube.watch.IntentKind;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
 import java.nio.file.Files;

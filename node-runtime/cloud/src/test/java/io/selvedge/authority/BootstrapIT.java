@@ -8,8 +8,8 @@ import static org.awaitility.Awaitility.await;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.bootstrap.CloudPeers;
 import io.selvedge.disk.AtomicFile;
+import io.selvedge.membership.AkkaClusterManager;
 import io.selvedge.membership.ClusterMember;
-import io.selvedge.membership.ClusterPlane;
 import io.selvedge.membership.ClusterSettings;
 import io.selvedge.membership.ClusterTimings;
 import io.selvedge.model.IpAddress;
@@ -61,7 +61,7 @@ class BootstrapIT {
     private final CertificateAuthority issuer =
             CertificateAuthority.create("test", Instant.now(), random);
     private final List<CloudAuthority> authorities = new ArrayList<>();
-    private final List<ClusterPlane> planes = new ArrayList<>();
+    private final List<AkkaClusterManager> planes = new ArrayList<>();
     @TempDir private Path folder;
     private JournalSettings journal;
 
@@ -77,7 +77,7 @@ class BootstrapIT {
 
     @AfterEach
     void end() {
-        planes.forEach(ClusterPlane::close);
+        planes.forEach(AkkaClusterManager::close);
         await().atMost(PATIENCE)
                 .until(() -> planes.stream().allMatch(plane -> plane.uptime().isZero()));
         authorities.forEach(CloudAuthority::close);
@@ -118,7 +118,7 @@ class BootstrapIT {
     }
 
     private void start(List<IpAddress> nodes) throws IOException {
-        var ready = new ArrayList<Supplier<ClusterPlane>>();
+        var ready = new ArrayList<Supplier<AkkaClusterManager>>();
         var names =
                 ALL.stream()
                         .map(IpAddress::toString)
@@ -150,7 +150,7 @@ class BootstrapIT {
                             new TreeSet<>(List.of(Role.CLOUD)),
                             stores);
             ready.add(() ->
-                    ClusterPlane.start(
+                    AkkaClusterManager.start(
                             place, ClusterTimings.defaults(), () -> true, authority.tenant()));
         }
         ready.forEach(plane -> planes.add(plane.get()));

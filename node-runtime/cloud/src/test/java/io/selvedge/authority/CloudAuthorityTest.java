@@ -9,12 +9,11 @@ import static org.awaitility.Awaitility.await;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.api.Story;
 import io.selvedge.authority.Enrolment.Result.Enrolled;
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.membership.Answers;
-import io.selvedge.membership.ClusterPlane;
+import io.selvedge.membership.AkkaClusterManager;
+import io.selvedge.membership.ClusterComponent;
 import io.selvedge.membership.ClusterSettings;
 import io.selvedge.membership.ClusterTimings;
-import io.selvedge.membership.Tenant;
+import io.selvedge.membership.RemoteQueryService;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.IpAddress;
@@ -22,8 +21,9 @@ import io.selvedge.model.Role;
 import io.selvedge.model.Slot;
 import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
-import io.selvedge.node.HeldByFabric;
+import io.selvedge.node.RecordLookup;
 import io.selvedge.pki.CertificateAuthority;
+import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.report.Receipt;
 import io.selvedge.wire.ReportMessage;
 import java.io.IOException;
@@ -184,7 +184,7 @@ class CloudAuthorityTest {
         try (var authority = CloudAuthority.open(parts(), held(Set.of()), published::addAll)) {
             var cloud =
                     plane(ADDRESS, ClusterSettings.CLOUD, Role.CLOUD, stores, authority.tenant());
-            var edge = plane(EDGE, "plant-a", Role.EDGE, stores(EDGE), Tenant.NONE);
+            var edge = plane(EDGE, "plant-a", Role.EDGE, stores(EDGE), ClusterComponent.NONE);
             try {
                 cloud.update(List.of(ADDRESS));
                 edge.update(List.of(ADDRESS));
@@ -208,18 +208,18 @@ class CloudAuthorityTest {
     void ofThoseThatCouldWriteToKubernetesOneDoes() throws Exception {
         var places = List.of(ADDRESS, EDGE, IpAddress.parse("127.0.81.3"));
         var turns = new CopyOnWriteArrayList<String>();
-        var planes = new ArrayList<ClusterPlane>();
+        var planes = new ArrayList<AkkaClusterManager>();
         try {
             for (var place : places) {
                 int number = planes.size();
-                var duty = new SingleDuty("writer", turn -> turns.add(number + " " + turn));
+                var duty = new SingletonRole("writer", turn -> turns.add(number + " " + turn));
                 var plane =
                         plane(
                                 place,
                                 ClusterSettings.CLOUD,
                                 Role.CLOUD,
                                 stores(place),
-                                number == 0 ? new Answers((_, _) -> "") : duty);
+                                number == 0 ? new RemoteQueryService((_, _) -> "") : duty);
                 planes.add(plane);
                 plane.update(List.of(ADDRESS));
                 await().atMost(SOON).until(() -> isUpWith(plane, planes.size()));
@@ -230,11 +230,11 @@ class CloudAuthorityTest {
             await().atMost(SOON).until(() -> turns.size() > 2);
             assertThat(turns).containsExactly("1 true", "1 false", "2 true");
         } finally {
-            planes.forEach(ClusterPlane::close);
+            planes.forEach(AkkaClusterManager::close);
         }
     }
 
-    private static boolean isUpWith(ClusterPlane plane, int count) {
+    private static boolean isUpWith(AkkaClusterManager plane, int count) {
         return plane.members().stream().filter(member -> member.status().equals("Up")).count()
                 == count;
     }
@@ -278,9 +278,13 @@ class CloudAuthorityTest {
         }
     }
 
-    private ClusterPlane plane(
-            IpAddress address, String dataCenter, Role role, TlsStores own, Tenant tenant) {
-        return ClusterPlane.start(
+    private AkkaClusterManager plane(
+            IpAddress address,
+            String dataCenter,
+            Role role,
+            TlsStores own,
+            ClusterComponent tenant) {
+        return AkkaClusterManager.start(
                 new ClusterSettings(
                         address, clusterPort, dataCenter, new TreeSet<>(List.of(role)), own),
                 ClusterTimings.defaults(),
@@ -288,7 +292,7 @@ class CloudAuthorityTest {
                 tenant);
     }
 
-    private HeldByFabric held(Set<SignedRecord> fabric) {
+    private RecordLookup held(Set<SignedRecord> fabric) {
         return _ -> CompletableFuture.completedFuture(List.copyOf(fabric));
     }
 

@@ -8,15 +8,15 @@ import com.typesafe.config.ConfigFactory;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.api.Story;
 import io.selvedge.bootstrap.CloudPeers;
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.membership.ClusterPlane;
+import io.selvedge.membership.AkkaClusterManager;
+import io.selvedge.membership.ClusterComponent;
 import io.selvedge.membership.ClusterSettings;
 import io.selvedge.membership.ClusterTimings;
-import io.selvedge.membership.Tenant;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Role;
+import io.selvedge.replication.record.SignedRecord;
 import java.io.FileReader;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -104,7 +104,7 @@ final class CloudNodeMain {
                         _ -> CompletableFuture.completedFuture(List.copyOf(held)),
                         this::publish);
         var plane =
-                ClusterPlane.start(
+                AkkaClusterManager.start(
                         new ClusterSettings(
                                 address,
                                 number("port"),
@@ -140,7 +140,7 @@ final class CloudNodeMain {
         }
     }
 
-    private void tellState(ClusterPlane plane) {
+    private void tellState(AkkaClusterManager plane) {
         long up =
                 plane.members().stream()
                         .filter(member -> member.status().equals("Up") && member.reachable())
@@ -180,7 +180,7 @@ final class CloudNodeMain {
     }
 
     /** Keeps the actor system of the moment. */
-    private final class Watch implements Tenant {
+    private final class Watch implements ClusterComponent {
         @Override
         public Config settings() {
             return ConfigFactory.empty();

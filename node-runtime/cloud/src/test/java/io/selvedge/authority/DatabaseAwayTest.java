@@ -9,7 +9,7 @@ import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.actors.tunnel.TunnelEvent;
 import io.selvedge.api.Story;
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.membership.ClusterPlane;
+import io.selvedge.membership.AkkaClusterManager;
 import io.selvedge.membership.ClusterSettings;
 import io.selvedge.membership.ClusterTimings;
 import io.selvedge.membership.TlsStores;
@@ -19,10 +19,10 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Report.Way;
-import io.selvedge.model.Reported;
 import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
-import io.selvedge.node.HeldByFabric;
+import io.selvedge.model.TimestampedReport;
+import io.selvedge.node.RecordLookup;
 import io.selvedge.node.report.MemorySink;
 import io.selvedge.node.report.ReportSink;
 import io.selvedge.pki.CertificateAuthority;
@@ -204,13 +204,13 @@ class DatabaseAwayTest {
             }
         }
 
-        private static Reported report(long number) {
+        private static TimestampedReport report(long number) {
             var cause = Cause.of("no " + number);
             var report =
                     number % BATCH == 0
                             ? new Report.Tunnel(PEER, Stage.RELAYED, Way.RELAY, cause)
                             : new Report.Started(cause);
-            return new Reported(Instant.EPOCH, new Hlc(number, 0), report);
+            return new TimestampedReport(Instant.EPOCH, new Hlc(number, 0), report);
         }
 
         private static void pause() {
@@ -243,11 +243,11 @@ class DatabaseAwayTest {
                 null);
     }
 
-    private static HeldByFabric held() {
+    private static RecordLookup held() {
         return _ -> CompletableFuture.completedFuture(List.of());
     }
 
-    private ClusterPlane plane(CloudAuthority authority) throws IOException {
+    private AkkaClusterManager plane(CloudAuthority authority) throws IOException {
         var settings =
                 new ClusterSettings(
                         ADDRESS,
@@ -256,7 +256,7 @@ class DatabaseAwayTest {
                         new TreeSet<>(List.of(Role.CLOUD)),
                         stores());
         var plane =
-                ClusterPlane.start(
+                AkkaClusterManager.start(
                         settings, ClusterTimings.defaults(), () -> true, authority.tenant());
         plane.update(List.of(ADDRESS));
         return plane;

@@ -7,12 +7,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.Enrolment.Result.Enrolled;
-import io.selvedge.fabric.record.RecordVerifier;
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.record.Statement;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.node.store.RecordsFile;
+import io.selvedge.node.store.RecordBundleFile;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.record.RecordVerifier;
+import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,11 +49,11 @@ class EnrolmentTest {
                 .extracting(NodeGrant::name)
                 .containsExactlyInAnyOrder("cloud1", "edge1", "edge2", "edge3", "edge4");
         var file = temp.resolve("records");
-        RecordsFile.write(file, Enrolment.recordsFor("edge1", enrolled.published()));
-        assertThat(RecordsFile.read(file))
+        RecordBundleFile.write(file, Enrolment.recordsFor("edge1", enrolled.published()));
+        assertThat(RecordBundleFile.read(file))
                 .extracting(EnrolmentTest::grantee)
                 .containsExactlyInAnyOrder("FabricSettings", "cloud1", "edge1");
-        assertThat(RecordsFile.read(file)).allMatch(new RecordVerifier());
+        assertThat(RecordBundleFile.read(file)).allMatch(new RecordVerifier());
     }
 
     @Test
@@ -109,15 +109,15 @@ class EnrolmentTest {
     @Test
     void refusesATornRecordsFile() throws IOException {
         var file = temp.resolve("records");
-        RecordsFile.write(file, enrol().published());
+        RecordBundleFile.write(file, enrol().published());
         byte[] bytes = Files.readAllBytes(file);
         Files.write(file, Arrays.copyOf(bytes, bytes.length - 1));
 
-        assertThatThrownBy(() -> RecordsFile.read(file)).hasMessageContaining("enrol");
+        assertThatThrownBy(() -> RecordBundleFile.read(file)).hasMessageContaining("enrol");
     }
 
     private static String grantee(SignedRecord record) {
-        Payload payload = record.statement().map(Statement::payload).orElseThrow();
+        Payload payload = record.statement().map(DecodedRecord::payload).orElseThrow();
         return payload instanceof NodeGrant grant ? grant.name() : payload.type().toString();
     }
 

@@ -6,17 +6,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.fabric.record.RecordSigner;
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.model.Limits;
+import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.TrustBundle.Authority;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Version;
 import io.selvedge.node.settings.Identity;
-import io.selvedge.node.store.RecordsFile;
+import io.selvedge.node.store.RecordBundleFile;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.pki.RecordKeys;
+import io.selvedge.replication.record.RecordSigner;
+import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,7 +42,7 @@ class IdentityTest {
     void enrol() throws IOException {
         Files.writeString(enrolment.resolve("root.pub"), root.recordKey().hex() + "\n");
         AtomicFile.writeSecret(enrolment.resolve("record.key"), node.toPem());
-        RecordsFile.write(enrolment.resolve("records"), List.of(trust, grant(authority)));
+        RecordBundleFile.write(enrolment.resolve("records"), List.of(trust, grant(authority)));
     }
 
     @Test
@@ -57,7 +57,7 @@ class IdentityTest {
 
     @Test
     void isNobodyByTheWordOfAStranger() throws IOException {
-        RecordsFile.write(enrolment.resolve("records"), List.of(trust, grant(node)));
+        RecordBundleFile.write(enrolment.resolve("records"), List.of(trust, grant(node)));
         assertThatThrownBy(() -> Identity.load(enrolment))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("enrol the node again");
@@ -91,8 +91,8 @@ class IdentityTest {
         return signer(writer).sign(subject, new Scope.OfNode(subject), new Version(1, 1), grant);
     }
 
-    private static Limits everything() {
-        return new Limits.Everything();
+    private static AuthorityConstraints everything() {
+        return new AuthorityConstraints.Everything();
     }
 
     private static RecordSigner signer(RecordKeys keys) {

@@ -6,20 +6,20 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import io.selvedge.actors.authority.EntityCores;
-import io.selvedge.actors.journal.JournalModule;
+import io.selvedge.actors.behavior.LocalEntities;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.persistence.Journal;
-import io.selvedge.actors.persistence.JournalClaim;
 import io.selvedge.actors.persistence.JournalException;
+import io.selvedge.actors.persistence.JournalModeCheck;
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.actors.shell.LocalEntities;
+import io.selvedge.actors.serialization.JournalModule;
 import io.selvedge.actors.tunnel.TunnelEvent;
-import io.selvedge.fabric.record.RecordSigner;
 import io.selvedge.model.Subject;
 import io.selvedge.node.report.MemorySink;
 import io.selvedge.node.report.ReportLedger;
 import io.selvedge.node.report.ReportSink;
 import io.selvedge.pki.RecordKeys;
+import io.selvedge.replication.record.RecordSigner;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -53,7 +53,8 @@ final class JournaledEntities implements ReportLedger, AutoCloseable {
     private Running start() throws JournalException {
         var journal =
                 Journal.open(
-                        settings, new JournalClaim("beijing", "c1", new TreeSet<>(List.of("c1"))));
+                        settings,
+                        new JournalModeCheck("beijing", "c1", new TreeSet<>(List.of("c1"))));
         var signer = new RecordSigner(KEYS.privateKey(), KEYS.recordKey());
         var entities = new LocalEntities(journal, new EntityCores("beijing", signer));
         return new Running(journal, entities, new EntitySink(entities, InstantSource.system()));

@@ -13,8 +13,8 @@ import io.selvedge.model.Report;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Report.Way;
 import io.selvedge.model.Subject;
-import io.selvedge.node.report.Intake;
 import io.selvedge.node.report.MemorySink;
+import io.selvedge.node.report.ReportQueue;
 import io.selvedge.node.report.ReportingNodes;
 import io.selvedge.node.report.ReportingNodes.Life;
 import io.selvedge.node.report.UnrulyNetwork;
@@ -51,7 +51,7 @@ class JournaledReportsTest {
         try (nodes;
                 var entities = new JournaledEntities(JournalSettings.parse("h2", "", folder))) {
             for (int node = 0; node <= EDGES; node++) {
-                begin(node, entities, new Intake(1_000));
+                begin(node, entities, new ReportQueue(1_000));
             }
             for (int round = 0; round < ROUNDS; round++) {
                 var reports = reports(round * ROUND, ROUND);
@@ -94,7 +94,7 @@ class JournaledReportsTest {
                                 .toList());
     }
 
-    private void begin(int node, JournaledEntities entities, Intake intake) {
+    private void begin(int node, JournaledEntities entities, ReportQueue intake) {
         var sink = node == 0 ? entities.sink() : null;
         lives[node] = nodes.live(node, disks.get(node), fabric.signer(node), sink, intake);
     }

@@ -3,8 +3,6 @@
 package io.selvedge.authority;
 
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.fabric.record.Possession;
-import io.selvedge.fabric.record.RecordSigner;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordKey;
@@ -12,6 +10,8 @@ import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.pki.RecordKeys;
 import io.selvedge.pki.TlsIdentity;
+import io.selvedge.replication.record.ProofOfPossession;
+import io.selvedge.replication.record.RecordSigner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,7 +37,7 @@ final class Keys {
     static void register(Path folder, String node, RecordKey authority) throws IOException {
         var own = signer();
         var ike = IkeKeys.generate(RANDOM);
-        var proof = Possession.prove(own, ike.ikeKey(), ike.privateKey(), authority);
+        var proof = ProofOfPossession.prove(own, ike.ikeKey(), ike.privateKey(), authority);
         Files.writeString(
                 folder.resolve(node + ".properties"),
                 "record-key=%s\nike-key=%s\npossession=%s\n"

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.actors.intent.Declaration;
 import io.selvedge.actors.intent.IntentAssembly;
-import io.selvedge.actors.intent.IntentReading;
+import io.selvedge.actors.intent.IntentResult;
 import io.selvedge.actors.intent.LastGood;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudAccess;
@@ -125,7 +125,7 @@ class CloudAssemblyTest {
     }
 
     /** Also holds that what is kept as the last good says the same. */
-    private static IntentReading.Loaded read(String example, String more) throws IOException {
+    private static IntentResult.Loaded read(String example, String more) throws IOException {
         var folder = Path.of("../../examples", example);
         var declared =
                 ManifestReader.read(
@@ -140,7 +140,7 @@ class CloudAssemblyTest {
                                 .declarations())
                 .map(Declaration::content)
                 .isEqualTo(declared.declarations().stream().map(Declaration::content).toList());
-        return (IntentReading.Loaded) IntentAssembly.assemble("intent", declared, LastGood.NOTHING);
+        return (IntentResult.Loaded) IntentAssembly.assemble("intent", declared, LastGood.NOTHING);
     }
 
     private static String node(String name, String labels, String pods, String address) {

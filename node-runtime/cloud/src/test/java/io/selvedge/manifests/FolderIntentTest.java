@@ -5,7 +5,7 @@ package io.selvedge.manifests;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.selvedge.actors.intent.IntentReading;
+import io.selvedge.actors.intent.IntentResult;
 import io.selvedge.actors.intent.ManifestError;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
@@ -156,7 +156,7 @@ class FolderIntentTest {
             String file, String old, String now, String field, String problem) throws IOException {
         edit(file, old, now);
 
-        var refused = (IntentReading.Refused) new FolderIntent(folder).read();
+        var refused = (IntentResult.Refused) new FolderIntent(folder).read();
 
         var error = refused.errors().getFirst();
         assertThat(error.file()).isEqualTo(file);
@@ -169,7 +169,7 @@ class FolderIntentTest {
     void aBrokenFileIsTheOnlyThingToBlame() throws IOException {
         Files.writeString(folder.resolve("nodes.yaml"), "kind: [");
 
-        var refused = (IntentReading.Refused) new FolderIntent(folder).read();
+        var refused = (IntentResult.Refused) new FolderIntent(folder).read();
 
         assertThat(refused.errors()).extracting(ManifestError::file).containsExactly("nodes.yaml");
     }
@@ -178,12 +178,12 @@ class FolderIntentTest {
     void refusesNoFabricAndTwo() throws IOException {
         String second = Files.readString(folder.resolve("fabric.yaml")).replace("beijing", "other");
         Files.writeString(folder.resolve("second.yaml"), second);
-        var two = (IntentReading.Refused) new FolderIntent(folder).read();
+        var two = (IntentResult.Refused) new FolderIntent(folder).read();
         assertThat(two.errors()).extracting(ManifestError::fix).containsExactly("keep exactly one");
 
         Files.delete(folder.resolve("second.yaml"));
         Files.delete(folder.resolve("fabric.yaml"));
-        var none = (IntentReading.Refused) new FolderIntent(folder).read();
+        var none = (IntentResult.Refused) new FolderIntent(folder).read();
         assertThat(none.errors()).singleElement().matches(e -> e.problem().contains("no Fabric"));
     }
 
@@ -191,11 +191,11 @@ class FolderIntentTest {
     void anEmptyOrMissingFolderSaysNothing() throws IOException {
         var empty = Files.createDirectory(temp.resolve("empty"));
 
-        assertThat(new FolderIntent(empty).read()).isInstanceOf(IntentReading.Unreadable.class);
+        assertThat(new FolderIntent(empty).read()).isInstanceOf(IntentResult.Unreadable.class);
         assertThat(new FolderIntent(temp.resolve("missing")).read())
-                .isInstanceOf(IntentReading.Unreadable.class);
+                .isInstanceOf(IntentResult.Unreadable.class);
         assertThat(new FolderIntent(folder.resolve("fabric.yaml")).read())
-                .isInstanceOf(IntentReading.Unreadable.class);
+                .isInstanceOf(IntentResult.Unreadable.class);
     }
 
     @Test
@@ -205,14 +205,14 @@ class FolderIntentTest {
         }
         Files.createDirectory(folder.resolve("below.yaml"));
 
-        assertThat(new FolderIntent(folder).read()).isInstanceOf(IntentReading.Loaded.class);
+        assertThat(new FolderIntent(folder).read()).isInstanceOf(IntentResult.Loaded.class);
     }
 
     @Test
     void refusesWhatIsNotUtf8() throws IOException {
         Files.write(folder.resolve("latin.yaml"), new byte[] {'a', ':', ' ', (byte) 0xe9});
 
-        var refused = (IntentReading.Refused) new FolderIntent(folder).read();
+        var refused = (IntentResult.Refused) new FolderIntent(folder).read();
 
         assertThat(refused.errors()).extracting(ManifestError::file).containsExactly("latin.yaml");
     }
@@ -232,8 +232,8 @@ class FolderIntentTest {
         assertThatThrownBy(() -> ManifestObject.of(file)).hasMessageContaining("4 MiB");
     }
 
-    static Intent loaded(IntentReading reading) {
-        assertThat(reading).isInstanceOf(IntentReading.Loaded.class);
-        return ((IntentReading.Loaded) reading).intent();
+    static Intent loaded(IntentResult reading) {
+        assertThat(reading).isInstanceOf(IntentResult.Loaded.class);
+        return ((IntentResult.Loaded) reading).intent();
     }
 }

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.actors.intent.Declaration;
 import io.selvedge.actors.intent.Declared;
 import io.selvedge.actors.intent.IntentAssembly;
-import io.selvedge.actors.intent.IntentReading;
+import io.selvedge.actors.intent.IntentResult;
 import io.selvedge.actors.intent.LastGood;
 import io.selvedge.actors.intent.LastGood.KeptObject;
 import java.io.IOException;
@@ -133,7 +133,7 @@ class IntentAssemblyProperties {
         for (int edit = 0; edit < EDITS; edit++) {
             var declared = ManifestReader.read("all.yaml", manifests(random));
             var reading = IntentAssembly.assemble("intent", declared, last);
-            if (!(reading instanceof IntentReading.Loaded(var intent, _, var good))) {
+            if (!(reading instanceof IntentResult.Loaded(var intent, _, var good))) {
                 assertThat(last.objects()).as("a fabric that stood goes on").isEmpty();
                 assertThat(reading.errors()).isNotEmpty();
                 continue;
@@ -141,7 +141,7 @@ class IntentAssemblyProperties {
             var alone = new Declared.Whole(declarations(good), List.of());
             assertThat(IntentAssembly.assemble("good", alone, LastGood.NOTHING))
                     .isInstanceOfSatisfying(
-                            IntentReading.Loaded.class,
+                            IntentResult.Loaded.class,
                             again -> assertThat(again.intent()).isEqualTo(intent));
             var before = contents(last);
             for (var declaration : declared.declarations()) {
@@ -158,7 +158,7 @@ class IntentAssemblyProperties {
     void whatIsKeptIsReadAsItWas(@ForAll long seed) throws IOException {
         var declared = ManifestReader.read("all.yaml", manifests(new Random(seed)));
         var reading = IntentAssembly.assemble("intent", declared, LastGood.NOTHING);
-        if (reading instanceof IntentReading.Loaded(_, _, var good)) {
+        if (reading instanceof IntentResult.Loaded(_, _, var good)) {
             var path = Files.createTempFile("kept", "");
             try {
                 var file = new LastGoodFile(path);

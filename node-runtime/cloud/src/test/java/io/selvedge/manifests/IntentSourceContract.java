@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.selvedge.actors.intent.Declaration;
 import io.selvedge.actors.intent.Declared;
 import io.selvedge.actors.intent.IntentAssembly;
-import io.selvedge.actors.intent.IntentReading;
+import io.selvedge.actors.intent.IntentResult;
 import io.selvedge.actors.intent.IntentSource;
 import io.selvedge.actors.intent.LastGood;
 import io.selvedge.model.ServiceSpec;
@@ -90,7 +90,7 @@ public abstract class IntentSourceContract {
     private String pods() {
         if (last() instanceof Declared.Whole whole
                 && IntentAssembly.assemble("intent", whole, LastGood.NOTHING)
-                        instanceof IntentReading.Loaded(var intent, _, _)) {
+                        instanceof IntentResult.Loaded(var intent, _, _)) {
             var service = intent.services().get("default/till");
             return service == null
                     ? ""

@@ -4,7 +4,7 @@ package io.selvedge.manifests;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.actors.intent.IntentReading;
+import io.selvedge.actors.intent.IntentResult;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -41,7 +41,7 @@ class ManifestsPageTest {
                 .containsExactly(read().errors().getFirst().toString());
     }
 
-    private IntentReading read() {
+    private IntentResult read() {
         return new FolderIntent(folder).read(_ -> List.of(IpAddress.parse("203.0.113.9")));
     }
 }

@@ -6,19 +6,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.MemoryAuthority;
+import io.selvedge.actors.behavior.IntentReconciler;
+import io.selvedge.actors.behavior.MemoryEntities;
 import io.selvedge.actors.intent.IntentAssembly;
-import io.selvedge.actors.intent.IntentReading;
+import io.selvedge.actors.intent.IntentResult;
 import io.selvedge.actors.intent.LastGood;
 import io.selvedge.actors.intent.ManifestError;
-import io.selvedge.actors.intent.OthersRanges;
-import io.selvedge.actors.shell.Feed;
-import io.selvedge.actors.shell.MemoryEntities;
+import io.selvedge.actors.intent.ReservedCidrs;
 import io.selvedge.authority.Enrolment;
-import io.selvedge.fabric.record.RecordSigner;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.pki.RecordKeys;
+import io.selvedge.replication.record.RecordSigner;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.Objects;
@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Nobody gives out an address that another does: neither clusters nor Calico nor the Fabric. */
 class RangeCheckTest {
     private LastGood last = LastGood.NOTHING;
-    private IntentReading.@Nullable Loaded loaded;
+    private IntentResult.@Nullable Loaded loaded;
 
     private static String cluster(String name, String cidrs) {
         return """
@@ -150,7 +150,7 @@ class RangeCheckTest {
         var authority =
                 new MemoryAuthority(
                         "beijing", new RecordSigner(own.privateKey(), own.recordKey()), random);
-        var feed = new Feed(new MemoryEntities(authority), "beijing", random);
+        var feed = new IntentReconciler(new MemoryEntities(authority), "beijing", random);
         var keys = new TreeMap<String, NodeKeys>();
         for (var node : List.of("node0", "node1")) {
             keys.put(
@@ -162,7 +162,7 @@ class RangeCheckTest {
 
         assertThat(
                         feed.fulfil(
-                                new Feed.Wish(
+                                new IntentReconciler.Wish(
                                         Objects.requireNonNull(loaded).intent(),
                                         keys,
                                         new TreeSet<>())))
@@ -234,7 +234,7 @@ class RangeCheckTest {
     void whatTheAuthorityChoseForItsNodesIsNobodyElses() {
         assertThat(assemble(IntentTexts.fabricOf(2) + cluster("tianjin", "100.64.0.0/12")))
                 .isEmpty();
-        var others = new OthersRanges(last);
+        var others = new ReservedCidrs(last);
 
         assertThat(others.and(new TreeSet<>())).containsExactly(Cidr.parse("100.64.0.0/12"));
         assertThat(others.overlapping(Cidr.parse("100.99.0.0/16"))).isEmpty();
@@ -253,7 +253,7 @@ class RangeCheckTest {
     private List<ManifestError> assemble(String text) {
         var reading =
                 IntentAssembly.assemble("intent", ManifestReader.read("all.yaml", text), last);
-        loaded = (IntentReading.Loaded) reading;
+        loaded = (IntentResult.Loaded) reading;
         last = loaded.good();
         return loaded.errors();
     }

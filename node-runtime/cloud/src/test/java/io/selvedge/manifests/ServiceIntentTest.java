@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.selvedge.actors.intent.Declaration;
 import io.selvedge.actors.intent.IntentAssembly;
-import io.selvedge.actors.intent.IntentReading;
+import io.selvedge.actors.intent.IntentResult;
 import io.selvedge.actors.intent.LastGood;
 import io.selvedge.actors.intent.ManifestError;
 import io.selvedge.model.Intent.ServiceIntent;
@@ -244,7 +244,7 @@ class ServiceIntentTest {
                 .startsWith("nodePort 30080 is that of Service shop/desk");
     }
 
-    private static ServiceIntent till(IntentReading.Loaded loaded) {
+    private static ServiceIntent till(IntentResult.Loaded loaded) {
         return Objects.requireNonNull(
                 loaded.intent().services().get("shop/till"), loaded.errors()::toString);
     }
@@ -339,7 +339,7 @@ class ServiceIntentTest {
                         slice("till-1", 8080, pod("till-a", "node1", true)));
         BiFunction<String, IntentAssembly.Memory, Object> till =
                 (all, memory) ->
-                        ((IntentReading.Loaded)
+                        ((IntentResult.Loaded)
                                         IntentAssembly.assemble(
                                                 "intent",
                                                 ManifestReader.read("all.yaml", all),
@@ -359,12 +359,12 @@ class ServiceIntentTest {
                 .isEqualTo(till.apply(changed, new IntentAssembly.Memory()));
     }
 
-    private static IntentReading.Loaded loaded(String... more) {
+    private static IntentResult.Loaded loaded(String... more) {
         var text = IntentTexts.fabricOf(2) + "---\n" + String.join("---\n", more);
         var reading =
                 IntentAssembly.assemble(
                         "intent", ManifestReader.read("all.yaml", text), LastGood.NOTHING);
-        assertThat(reading).isInstanceOf(IntentReading.Loaded.class);
-        return (IntentReading.Loaded) reading;
+        assertThat(reading).isInstanceOf(IntentResult.Loaded.class);
+        return (IntentResult.Loaded) reading;
     }
 }

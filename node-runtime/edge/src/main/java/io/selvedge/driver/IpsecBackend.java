@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver;
 
-import io.selvedge.paths.Association;
+import io.selvedge.paths.IkeSa;
 import io.selvedge.plan.IpsecResource;
 import java.io.IOException;
 import java.util.List;
@@ -14,7 +14,7 @@ import java.util.List;
 public interface IpsecBackend extends Driver<IpsecResource> {
 
     /** All IKE associations that the daemon has now, of connections planned or not. */
-    List<Association> associations() throws IOException;
+    List<IkeSa> associations() throws IOException;
 
     /**
      * Starts to initiate the connection's child and returns at once; associations tell the rest.

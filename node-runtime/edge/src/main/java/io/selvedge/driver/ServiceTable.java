@@ -3,7 +3,7 @@
 package io.selvedge.driver;
 
 import io.selvedge.plan.service.Frontend;
-import io.selvedge.plan.service.ServiceGround;
+import io.selvedge.plan.service.ServiceBaseConfig;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
@@ -23,7 +23,7 @@ public interface ServiceTable extends AutoCloseable {
     }
 
     /** Looks at what the machine has, and does the difference. */
-    int hold(ServiceGround ground, Frontends all) throws IOException;
+    int hold(ServiceBaseConfig ground, Frontends all) throws IOException;
 
     /** Does this difference at once, without a look. */
     int change(List<Frontend> before, List<Frontend> after) throws IOException;

@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.join;
 
-import io.selvedge.fabric.record.Sha256;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.RecordKey;
+import io.selvedge.replication.record.Sha256;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Base64;
@@ -14,7 +14,7 @@ import java.util.function.Function;
 
 /**
  * What a machine has to know to become one certain node of one certain fabric, in one text. Whoever
- * has that text first is the node. All but its name, end and secret is the {@link Entrance}.
+ * has that text first is the node. All but its name, end and secret is the {@link JoinEndpoint}.
  */
 public record Invitation(
         String node,
@@ -41,7 +41,7 @@ public record Invitation(
         return read(
                 token,
                 fields ->
-                        Entrance.of(fields)
+                        JoinEndpoint.of(fields)
                                 .inviting(
                                         fields.text("node"),
                                         fields.instant("until"),
@@ -66,7 +66,7 @@ public record Invitation(
 
     /** The text that is handed over: letters, digits, {@code -} and {@code _}. */
     public String token() {
-        var entrance = new Entrance(fabric, askAt, server, root, authority, ca);
+        var entrance = new JoinEndpoint(fabric, askAt, server, root, authority, ca);
         return written(
                 entrance.fields().with("node", node).with("until", until).with("secret", secret));
     }

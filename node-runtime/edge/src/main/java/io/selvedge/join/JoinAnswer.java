@@ -2,16 +2,16 @@
 // Copyright the Selvedge authors
 package io.selvedge.join;
 
-import io.selvedge.fabric.record.RecordVerifier;
-import io.selvedge.fabric.record.Sha256;
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordKey;
-import io.selvedge.node.store.RecordsFile;
+import io.selvedge.node.store.RecordBundleFile;
 import io.selvedge.pki.Certificates;
 import io.selvedge.pki.IkeKeys;
+import io.selvedge.replication.record.RecordVerifier;
+import io.selvedge.replication.record.Sha256;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
@@ -39,7 +39,7 @@ public record JoinAnswer(
             return new JoinAnswer(
                     Certificates.of(fields.bytes("certificate")),
                     Certificates.of(fields.bytes("authority")),
-                    RecordsFile.records("the answer", fields.bytes("records")));
+                    RecordBundleFile.records("the answer", fields.bytes("records")));
         } catch (IllegalArgumentException wrong) {
             throw new IOException(
                     "the answer cannot be read (%s): is there another version of Selvedge?"
@@ -52,7 +52,7 @@ public record JoinAnswer(
         return Fields.none()
                 .with("certificate", Certificates.der(certificate))
                 .with("authority", Certificates.der(authority))
-                .with("records", RecordsFile.content(records))
+                .with("records", RecordBundleFile.content(records))
                 .text();
     }
 

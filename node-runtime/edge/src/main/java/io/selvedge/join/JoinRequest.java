@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
  * them. The same again is the same request.
  *
  * @param certificateRequest as {@link io.selvedge.pki.CertificateRequest} reads it
- * @param possession as {@link io.selvedge.fabric.record.Possession} has it
+ * @param possession as {@link io.selvedge.replication.record.ProofOfPossession} has it
  */
 public record JoinRequest(
         String node,

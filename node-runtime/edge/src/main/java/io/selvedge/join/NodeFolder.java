@@ -4,19 +4,19 @@ package io.selvedge.join;
 
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.disk.SecretFolder;
-import io.selvedge.fabric.record.Possession;
-import io.selvedge.fabric.record.RecordSigner;
-import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.file.SecretFile;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordKey;
 import io.selvedge.node.renewal.OwnCertificate;
 import io.selvedge.node.settings.Identity;
-import io.selvedge.node.store.RecordsFile;
+import io.selvedge.node.store.RecordBundleFile;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.pki.RecordKeys;
 import io.selvedge.pki.TlsIdentity;
+import io.selvedge.replication.record.ProofOfPossession;
+import io.selvedge.replication.record.RecordSigner;
+import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -68,7 +68,7 @@ public record NodeFolder(SecretFolder files, RecordKeys record, IkeKeys ike) {
 
     /** The proof of both keys for an authority. */
     public Bytes possession(RecordKey authority) {
-        return Possession.prove(
+        return ProofOfPossession.prove(
                 new RecordSigner(record.privateKey(), record.recordKey()),
                 ike.ikeKey(),
                 ike.privateKey(),
@@ -89,7 +89,7 @@ public record NodeFolder(SecretFolder files, RecordKeys record, IkeKeys ike) {
         var tls = new TlsIdentity(ike.privateKey(), certificate, authority);
         TlsStores.write(files.half(), tls, new SecureRandom());
         files.put("root.pub", root.hex() + "\n");
-        RecordsFile.write(files.half().resolve("records"), records);
+        RecordBundleFile.write(files.half().resolve("records"), records);
         Identity.load(files.half());
     }
 }

@@ -24,7 +24,7 @@ import java.util.Map;
  *
  * @param folder that the node starts from; one of a Node that was deleted since is replaced
  */
-public record TokenJoining(Entrance entrance, Path tokenFile, Path folder) {
+public record TokenJoining(JoinEndpoint entrance, Path tokenFile, Path folder) {
     /** For which Node the keys were made. */
     private static final String UID = "node-uid";
 
@@ -36,7 +36,9 @@ public record TokenJoining(Entrance entrance, Path tokenFile, Path folder) {
         var name = claim(token, "name");
         if (Files.notExists(folder) || isAnothers(name, uid)) {
             var secret = Bytes.of(token.getBytes(StandardCharsets.UTF_8));
-            var joining = new Joining(entrance.inviting(name, Instant.MAX, secret), beside("next"));
+            var joining =
+                    new InvitationJoin(
+                            entrance.inviting(name, Instant.MAX, secret), beside("next"));
             joining.join(JoinClient.BY_TOKEN, joining.begin(UID, uid));
             takeOver();
         }

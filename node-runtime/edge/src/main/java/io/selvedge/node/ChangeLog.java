@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node;
 
-import io.selvedge.fabric.trust.View;
+import io.selvedge.replication.trust.View;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;

@@ -5,13 +5,11 @@ package io.selvedge.node;
 import akka.actor.typed.ActorRef;
 import io.selvedge.driver.Commands;
 import io.selvedge.driver.ip.StalledConnections;
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.trust.View;
-import io.selvedge.membership.Answers;
-import io.selvedge.membership.ClusterPlane;
+import io.selvedge.membership.AkkaClusterManager;
+import io.selvedge.membership.ClusterComponent;
 import io.selvedge.membership.ClusterSettings;
 import io.selvedge.membership.ClusterTimings;
-import io.selvedge.membership.Tenant;
+import io.selvedge.membership.RemoteQueryService;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.IpAddress;
@@ -25,8 +23,10 @@ import io.selvedge.node.report.ReportSink;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.Backlog;
-import io.selvedge.node.status.StatusBoard;
+import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.paths.Health;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.View;
 import io.selvedge.report.Receipt;
 import io.selvedge.wire.ReportMessage;
 import java.io.IOException;
@@ -65,18 +65,18 @@ final class ClusterStarter implements AutoCloseable {
 
     private final NodeSettings settings;
     private final Identity identity;
-    private final StatusBoard board;
+    private final StatusRegistry board;
     private final BooleanSupplier busy;
-    private final LastInLine turn;
+    private final ClusterJoinGate turn;
     private final ChangeLog changes = new ChangeLog(System::nanoTime);
-    private final Inquiry inquiry;
+    private final DiagnosticsService inquiry;
     private final OwnCertificate certificate;
-    private volatile @Nullable ClusterPlane plane;
+    private volatile @Nullable AkkaClusterManager plane;
     private volatile @Nullable View latest;
     private @Nullable Thread opening;
 
     /** Who lives in the plane; null until it may start. */
-    private @Nullable Tenant tenant;
+    private @Nullable ClusterComponent tenant;
 
     private volatile @Nullable NodeAuthority authority;
     private boolean closed;
@@ -87,16 +87,17 @@ final class ClusterStarter implements AutoCloseable {
     ClusterStarter(
             NodeSettings settings,
             Identity identity,
-            StatusBoard board,
+            StatusRegistry board,
             BooleanSupplier busy,
-            Inquiry.Pods pods) {
+            DiagnosticsService.Pods pods) {
         this.settings = settings;
         this.identity = identity;
         this.board = board;
         this.busy = busy;
-        this.turn = new LastInLine(busy, this::paths, PATIENCE);
+        this.turn = new ClusterJoinGate(busy, this::paths, PATIENCE);
         this.inquiry =
-                new Inquiry(board, changes, this::askNode, pods, this::absent, this::problems);
+                new DiagnosticsService(
+                        board, changes, this::askNode, pods, this::absent, this::problems);
         this.certificate =
                 new OwnCertificate(
                         settings.enrolment(),
@@ -109,7 +110,7 @@ final class ClusterStarter implements AutoCloseable {
      * More are to come while neighbours hold other records, or a Community lists members of whom
      * nothing is known.
      */
-    private StatusBoard.Paths paths() {
+    private StatusRegistry.Paths paths() {
         var view = believed();
         boolean known =
                 view.communities().entrySet().stream()
@@ -118,7 +119,7 @@ final class ClusterStarter implements AutoCloseable {
                                 view.members(each.getKey())
                                         .equals(each.getValue().payload().members()));
         var paths = board.paths();
-        return new StatusBoard.Paths(
+        return new StatusRegistry.Paths(
                 paths.peers(), paths.complete() && known && board.fabric().inSync());
     }
 
@@ -165,7 +166,7 @@ final class ClusterStarter implements AutoCloseable {
     }
 
     /** The plane, or null before it has started. */
-    @Nullable ClusterPlane plane() {
+    @Nullable AkkaClusterManager plane() {
         return plane;
     }
 
@@ -209,7 +210,7 @@ final class ClusterStarter implements AutoCloseable {
         }
     }
 
-    private static void updateSeeds(ClusterPlane running, View view) {
+    private static void updateSeeds(AkkaClusterManager running, View view) {
         running.update(
                 view.grants().values().stream()
                         .map(grant -> grant.payload())
@@ -226,7 +227,7 @@ final class ClusterStarter implements AutoCloseable {
         turn.await();
         synchronized (this) {
             if (!closed) {
-                tenant = new Answers(this::tell);
+                tenant = new RemoteQueryService(this::tell);
                 start(tenant);
             }
         }
@@ -289,16 +290,16 @@ final class ClusterStarter implements AutoCloseable {
             opened.close();
         } else {
             authority = opened;
-            tenant = opened.tenant().and(new Answers(this::tell));
+            tenant = opened.tenant().and(new RemoteQueryService(this::tell));
             start(tenant);
         }
     }
 
-    private void start(Tenant tenant) {
+    private void start(ClusterComponent tenant) {
         try {
             var stores = TlsStores.in(settings.enrolment());
             var started =
-                    ClusterPlane.start(
+                    AkkaClusterManager.start(
                             ClusterSettings.of(identity.grant(), settings.clusterPort(), stores),
                             ClusterTimings.defaults(),
                             new ReachedPeers(board),
@@ -334,7 +335,7 @@ final class ClusterStarter implements AutoCloseable {
     }
 
     /** What takes the knowledge of several nodes. */
-    Inquiry inquiry() {
+    DiagnosticsService inquiry() {
         return inquiry;
     }
 

@@ -4,7 +4,7 @@ package io.selvedge.node;
 
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.ip.IpDriver;
-import io.selvedge.plan.NodeDefaults;
+import io.selvedge.plan.HostConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -56,7 +56,7 @@ record FormerSysctls(Path dataDir) {
 
     private void write(String bridge) throws IOException {
         var settings = new ArrayList<Path>();
-        Stream.of(NodeDefaults.sysctls(), OTHERS, IpDriver.settingsOf(bridge))
+        Stream.of(HostConfig.sysctls(), OTHERS, IpDriver.settingsOf(bridge))
                 .flatMap(Collection::stream)
                 .forEach(name -> settings.add(KERNEL.resolve(name.replace('.', '/'))));
         if (Files.isDirectory(DEVICES_V6)) {

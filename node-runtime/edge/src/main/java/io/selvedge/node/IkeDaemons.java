@@ -11,7 +11,7 @@ import io.selvedge.driver.ipsec.ConnectorIpsec;
 import io.selvedge.driver.ipsec.Esp;
 import io.selvedge.driver.ipsec.OwnIkeKey;
 import io.selvedge.driver.ipsec.WorkerClient;
-import io.selvedge.node.machine.Part;
+import io.selvedge.node.reconcile.ReconcileStage;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.plan.IkeWorker;
@@ -88,10 +88,10 @@ record IkeDaemons(
     /**
      * @param returned run when one answers again, and may hold nothing
      */
-    List<Part<IpsecResource>> workerParts(Runnable returned) {
+    List<ReconcileStage<IpsecResource>> workerParts(Runnable returned) {
         return workers.entrySet().stream()
                 .map(each ->
-                        Part.opening(
+                        ReconcileStage.opening(
                                 "ipsec-worker-" + each.getKey().number(),
                                 new WorkerClient(
                                         each.getValue(),

@@ -14,19 +14,19 @@ import io.selvedge.driver.ipsec.CharonSettings;
 import io.selvedge.driver.ipsec.Esp;
 import io.selvedge.driver.nft.BootFilter;
 import io.selvedge.driver.nft.BootFilterDriver;
-import io.selvedge.driver.nft.FloodBrake;
 import io.selvedge.driver.nft.HostRulesDriver;
 import io.selvedge.driver.nft.NftDriver;
+import io.selvedge.driver.nft.NftQuotaAlarm;
 import io.selvedge.driver.nft.PacketTrace;
-import io.selvedge.driver.nft.Tripwire;
+import io.selvedge.driver.nft.TunnelPolicer;
 import io.selvedge.driver.nft.service.NftServiceTable;
-import io.selvedge.fabric.trust.View;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.plan.Diff;
-import io.selvedge.plan.NodeDefaults;
+import io.selvedge.plan.HostConfig;
 import io.selvedge.plan.Planner;
 import io.selvedge.plan.Resource;
+import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -117,16 +117,16 @@ public final class Installation {
                         "inet selvedge",
                         NftServiceTable.TABLE,
                         PacketTrace.TABLE,
-                        Tripwire.UNANSWERED.table(),
-                        Tripwire.UNRELAYED.table(),
-                        FloodBrake.TABLE)) {
+                        NftQuotaAlarm.UNANSWERED.table(),
+                        NftQuotaAlarm.UNRELAYED.table(),
+                        TunnelPolicer.TABLE)) {
             host.attempt(Map.of(), "", List.of("nft", "delete table " + table));
         }
         if (toFabEdge && fabEdge(settings).isAdopted()) {
             fabEdge(settings).giveBack();
         }
-        delete(settings.cniIpamDir().resolve(NodeDefaults.NETWORK));
-        delete(settings.cniIpamDir().resolve(NodeDefaults.NETWORK + ".former"));
+        delete(settings.cniIpamDir().resolve(HostConfig.NETWORK));
+        delete(settings.cniIpamDir().resolve(HostConfig.NETWORK + ".former"));
     }
 
     /** A file, or a folder with all in it; links are not followed. */

@@ -16,22 +16,22 @@ import io.selvedge.driver.ip.ProbeNamespace;
 import io.selvedge.driver.nft.BootFilterDriver;
 import io.selvedge.driver.nft.Drops;
 import io.selvedge.driver.nft.NftDriver;
+import io.selvedge.membership.EdgeSerializerConfig;
 import io.selvedge.membership.Mailboxes;
-import io.selvedge.membership.Trimmed;
 import io.selvedge.node.core.NodeCore;
 import io.selvedge.node.core.NodeInput;
-import io.selvedge.node.machine.FileWatch;
-import io.selvedge.node.metrics.HttpDoor;
-import io.selvedge.node.names.NameKeeper;
-import io.selvedge.node.paths.Alertness;
+import io.selvedge.node.dns.DnsController;
+import io.selvedge.node.metrics.MetricsServer;
 import io.selvedge.node.paths.ProbeCounts;
+import io.selvedge.node.paths.ProbeRate;
+import io.selvedge.node.reconcile.FileWatch;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.Backlog;
 import io.selvedge.node.status.OperationLedger;
-import io.selvedge.node.status.StatusBoard;
-import io.selvedge.node.uplinks.UplinkKeeper;
-import io.selvedge.plan.StandingPlan;
+import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.uplinks.UplinkController;
+import io.selvedge.plan.IncrementalPlanner;
 import io.selvedge.socket.LineServer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -52,7 +52,7 @@ import java.util.function.Function;
  * starts beside it, on cloud nodes with the authority, and may die as it likes. Ending a node ends
  * no tunnel: the IKE daemon and the kernel stay as they are.
  */
-public final class Node implements Vitals, AutoCloseable {
+public final class Node implements LivenessCheck, AutoCloseable {
     static final Pressure PRESSURE = new Pressure();
 
     /** Silent for longer, a part hangs. */
@@ -64,23 +64,23 @@ public final class Node implements Vitals, AutoCloseable {
     private final FolderLock lock;
     private final ActorSystem<NodeGuardian.Message> fabric;
     private final LineServer status;
-    private final HttpDoor http;
+    private final MetricsServer http;
     private final ClusterStarter cluster;
     private final KernelMonitor kernel;
     private final FileWatch files;
-    private final StatusBoard board;
-    private final NameKeeper names;
+    private final StatusRegistry board;
+    private final DnsController names;
 
     private Node(
             FolderLock lock,
             ActorSystem<NodeGuardian.Message> fabric,
             LineServer status,
-            HttpDoor http,
+            MetricsServer http,
             ClusterStarter cluster,
             KernelMonitor kernel,
             FileWatch files,
-            StatusBoard board,
-            NameKeeper names) {
+            StatusRegistry board,
+            DnsController names) {
         this.names = names;
         this.lock = lock;
         this.fabric = fabric;
@@ -100,7 +100,7 @@ public final class Node implements Vitals, AutoCloseable {
     public static Node start(NodeSettings settings) throws IOException {
         // Akka takes as long to start as all else that is done here, and needs nothing of it.
         var guardian = new CompletableFuture<Behavior<NodeGuardian.Message>>();
-        var board = new StatusBoard();
+        var board = new StatusRegistry();
         var mailboxes =
                 new Mailboxes(
                         actor -> board.heartbeats().giveUp(actor + " (its mailbox was full)"));
@@ -111,7 +111,9 @@ public final class Node implements Vitals, AutoCloseable {
                                 ActorSystem.create(
                                         Behaviors.<NodeGuardian.Message>setup(_ -> guardian.join()),
                                         "fabric",
-                                        mailboxes.setup(Trimmed.of(ConfigFactory.load("fabric")))),
+                                        mailboxes.setup(
+                                                EdgeSerializerConfig.of(
+                                                        ConfigFactory.load("fabric")))),
                         task -> Thread.ofPlatform().name("fabric-start").start(task));
         try {
             return start(
@@ -128,7 +130,7 @@ public final class Node implements Vitals, AutoCloseable {
 
     private static Node start(
             NodeSettings settings,
-            StatusBoard board,
+            StatusRegistry board,
             Function<Behavior<NodeGuardian.Message>, ActorSystem<NodeGuardian.Message>> system)
             throws IOException {
         var identity = Identity.load(settings.enrolment());
@@ -138,7 +140,7 @@ public final class Node implements Vitals, AutoCloseable {
         DataFormat.require(settings.dataDir());
         var lock = FolderLock.take(settings.dataDir());
         new FormerSysctls(settings.dataDir()).remember(settings.cniBridge());
-        var desk = new ReportDesk();
+        var desk = new ReportWiring();
         board.faults().tell(desk::fault);
         var ledger = new OperationLedger(desk::operation);
         var host = new Commands(List.of());
@@ -147,7 +149,7 @@ public final class Node implements Vitals, AutoCloseable {
         if (!identity.grant()
                 .isConnector()) { // which would write of thousands what each edge does of it
             var flights =
-                    new Flights(
+                    new FlightRecordWriter(
                             identity.grant().name(),
                             settings.dataDir(),
                             board.flights(),
@@ -157,15 +159,15 @@ public final class Node implements Vitals, AutoCloseable {
         }
         var probes = new ProbeCounts();
         var kernel = new KernelMonitor(new Commands(List.of()), settings.ownDevices());
-        var names = new NameKeeper(settings.names(), settings.dataDir(), board);
+        var names = new DnsController(settings.names(), settings.dataDir(), board);
         var daemons = IkeDaemons.of(settings, identity, why -> desk.healed("ipsec", why));
         daemons.watch(kernel);
         var uplinks =
                 identity.grant().isEdge()
-                        ? new UplinkKeeper(settings, kernel::changes, board)
+                        ? new UplinkController(settings, kernel::changes, board)
                         : null;
         var family =
-                new NodeParts(
+                new NodeWiring(
                         settings,
                         identity,
                         board,
@@ -177,7 +179,7 @@ public final class Node implements Vitals, AutoCloseable {
                         kernel,
                         names,
                         probes,
-                        new Alertness(() -> System.nanoTime() / 1_000_000, PRESSURE::isHigh));
+                        new ProbeRate(() -> System.nanoTime() / 1_000_000, PRESSURE::isHigh));
         long started = System.nanoTime();
         var core = core(settings, identity);
         if (uplinks != null) {
@@ -195,7 +197,7 @@ public final class Node implements Vitals, AutoCloseable {
                         daemons.relay()::esp,
                         new NftDriver(new Commands(List.of()), settings.dataDir()));
         var http =
-                new HttpDoor(
+                new MetricsServer(
                         board,
                         () -> hung(board),
                         () -> answers.metrics(probes, settings.enrolment()));
@@ -227,14 +229,15 @@ public final class Node implements Vitals, AutoCloseable {
         var defaults = settings.defaults(identity.grant().roles());
         var reconcile = settings.reconcile();
         return new NodeCore(
-                new StandingPlan(identity.subject(), defaults)::next,
+                new IncrementalPlanner(identity.subject(), defaults)::next,
                 reconcile.interval(),
                 reconcile.backoff());
     }
 
     /** What is answered to a line on the node's socket. */
-    static String answer(String line, NodeStatus status, HttpDoor http, ClusterStarter cluster) {
-        if (HttpDoor.isRequest(line)) {
+    static String answer(
+            String line, NodeStatus status, MetricsServer http, ClusterStarter cluster) {
+        if (MetricsServer.isRequest(line)) {
             return http.answer(line);
         }
         var words = List.of(line.strip().split(" +", -1));
@@ -280,7 +283,7 @@ public final class Node implements Vitals, AutoCloseable {
         return hung(board);
     }
 
-    private static SortedMap<String, Duration> hung(StatusBoard board) {
+    private static SortedMap<String, Duration> hung(StatusRegistry board) {
         return board.heartbeats().silentFor(PRESSURE.isHigh() ? HUNG_AFTER_BUSY : HUNG_AFTER);
     }
 

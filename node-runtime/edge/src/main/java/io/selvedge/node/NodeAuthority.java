@@ -2,15 +2,15 @@
 // Copyright the Selvedge authors
 package io.selvedge.node;
 
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.trust.View;
+import io.selvedge.membership.ClusterComponent;
 import io.selvedge.membership.ClusterSettings;
-import io.selvedge.membership.Tenant;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.report.ReportSink;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.Faults;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public interface NodeAuthority extends AutoCloseable {
     /** To live in the cluster plane of this node. */
-    Tenant tenant();
+    ClusterComponent tenant();
 
     /** Takes what nodes report, while the cluster plane lasts. */
     ReportSink reports();
@@ -86,7 +86,7 @@ public interface NodeAuthority extends AutoCloseable {
             Supplier<Map<String, Instant>> seen,
             Function<List<String>, @Nullable String> inquiry,
             Wishes wishes,
-            HeldByFabric held,
+            RecordLookup held,
             Consumer<List<SignedRecord>> publish) {}
 
     /** Opens authorities; found by {@link ServiceLoader}. */

@@ -5,18 +5,18 @@ package io.selvedge.node;
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.driver.ipsec.Esp;
 import io.selvedge.driver.nft.Drops;
-import io.selvedge.membership.ClusterPlane;
+import io.selvedge.membership.AkkaClusterManager;
 import io.selvedge.model.Subject;
 import io.selvedge.node.metrics.CertificateAges;
 import io.selvedge.node.metrics.NodeMetrics;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.status.OperationLedger;
-import io.selvedge.node.status.StatusBoard;
+import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.UplinkState;
 import io.selvedge.paths.Health;
+import io.selvedge.paths.HealthProbeHistory;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
-import io.selvedge.paths.Proofs;
 import io.selvedge.plan.Connectors;
 import io.selvedge.plan.PeerPlan;
 import java.io.IOException;
@@ -46,19 +46,19 @@ final class NodeStatus {
     private static final long STARTED = System.nanoTime();
 
     private final String name;
-    private final StatusBoard board;
+    private final StatusRegistry board;
     private final OperationLedger ledger;
     private final Supplier<Duration> fabricUptime;
-    private final Supplier<@Nullable ClusterPlane> cluster;
+    private final Supplier<@Nullable AkkaClusterManager> cluster;
     private final Supplier<Esp> esp;
     private final Drops drops;
 
     NodeStatus(
             String name,
-            StatusBoard board,
+            StatusRegistry board,
             OperationLedger ledger,
             Supplier<Duration> fabricUptime,
-            Supplier<@Nullable ClusterPlane> cluster,
+            Supplier<@Nullable AkkaClusterManager> cluster,
             Supplier<Esp> esp,
             Drops drops) {
         this.esp = esp;
@@ -174,7 +174,7 @@ final class NodeStatus {
         return uplink;
     }
 
-    private static List<Map<String, Object>> members(ClusterPlane plane) {
+    private static List<Map<String, Object>> members(AkkaClusterManager plane) {
         return plane.members().stream()
                 .<Map<String, Object>>map(member ->
                         Map.of(
@@ -189,7 +189,7 @@ final class NodeStatus {
         tunnel.put("health", lower(known == null ? Health.UNKNOWN : known.health()));
         tunnel.put(
                 "provenSecondsAgo",
-                known == null || known.provenAt() == Proofs.Proof.NEVER
+                known == null || known.provenAt() == HealthProbeHistory.Proof.NEVER
                         ? null
                         : (millis() - known.provenAt()) / 1000.0);
         var fault = known == null ? null : known.fault();

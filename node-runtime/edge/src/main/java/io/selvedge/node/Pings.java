@@ -7,8 +7,8 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
-import io.selvedge.node.Inquiry.Problem;
-import io.selvedge.node.status.StatusBoard.Decided;
+import io.selvedge.node.DiagnosticsService.Problem;
+import io.selvedge.node.status.StatusRegistry.Decided;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -28,16 +28,16 @@ final class Pings {
     /** The first answer tells, and one that got lost says nothing yet. */
     private static final List<String> LOOKS = List.of("1", "2");
 
-    private final OtherNodes others;
-    private final Inquiry.Pods pods;
-    private final Meant meant;
+    private final RemoteNodeClient others;
+    private final DiagnosticsService.Pods pods;
+    private final NodeNameResolver meant;
 
     /** Who asks the same meanwhile waits for these: a node answers few questions at once. */
     private final Map<Look, CompletableFuture<Optional<Boolean>>> looking = new HashMap<>();
 
     private record Look(Subject from, IpAddress target) {}
 
-    Pings(OtherNodes others, Inquiry.Pods pods, Meant meant) {
+    Pings(RemoteNodeClient others, DiagnosticsService.Pods pods, NodeNameResolver meant) {
         this.others = others;
         this.pods = pods;
         this.meant = meant;
@@ -51,11 +51,11 @@ final class Pings {
             throw new Problem(400, "count is '%s', not 1 to %d".formatted(count, COUNT_MAX));
         }
         var self = decided.plan().self();
-        if (!one.equals(self) && !Inquiry.isCloud(decided, self)) {
+        if (!one.equals(self) && !DiagnosticsService.isCloud(decided, self)) {
             throw new Problem(
                     403,
                     "%s answers cloud nodes alone: ask on one"
-                            .formatted(Inquiry.name(decided, one)));
+                            .formatted(DiagnosticsService.name(decided, one)));
         }
         var named = Explainer.address(to);
         var target = named == null ? target(decided, one, other) : named;
@@ -64,8 +64,8 @@ final class Pings {
             throw new Problem(503, told.text(PROBLEM));
         }
         var body = new LinkedHashMap<String, @Nullable Object>();
-        body.put("from", Inquiry.name(decided, one));
-        body.put("to", Inquiry.name(decided, other));
+        body.put("from", DiagnosticsService.name(decided, one));
+        body.put("to", DiagnosticsService.name(decided, other));
         body.put("address", target.toString());
         body.put(MILLISECONDS, told.numbers(MILLISECONDS));
         return body;
@@ -94,7 +94,7 @@ final class Pings {
 
     private Optional<Boolean> answers(Decided decided, Subject from, IpAddress target) {
         var self = decided.plan().self();
-        if (!from.equals(self) && !Inquiry.isCloud(decided, self)) {
+        if (!from.equals(self) && !DiagnosticsService.isCloud(decided, self)) {
             return Optional.empty();
         }
         for (var look : LOOKS) {
@@ -111,7 +111,7 @@ final class Pings {
 
     /** What this node tells who has it ask. */
     Map<String, Object> echo(Decided decided, String to, String count) {
-        var own = Inquiry.grant(decided, decided.plan().self());
+        var own = DiagnosticsService.grant(decided, decided.plan().self());
         var address = Explainer.address(to);
         if (!count.matches("[1-9]\\d?")
                 || address == null
@@ -134,27 +134,29 @@ final class Pings {
         }
     }
 
-    private Told ask(Decided decided, Subject from, IpAddress to, String count) {
+    private UntrustedReply ask(Decided decided, Subject from, IpAddress to, String count) {
         return from.equals(decided.plan().self())
-                ? new Told(echo(decided, to.toString(), count))
+                ? new UntrustedReply(echo(decided, to.toString(), count))
                 : others.ask(
                                 decided,
                                 from,
-                                "%s %s %s".formatted(Inquiry.ECHO, to, count),
+                                "%s %s %s".formatted(DiagnosticsService.ECHO, to, count),
                                 answer -> answer,
                                 why ->
-                                        new Told(
+                                        new UntrustedReply(
                                                 Map.of(
                                                         PROBLEM,
-                                                        Inquiry.name(decided, from) + " " + why)))
+                                                        DiagnosticsService.name(decided, from)
+                                                                + " "
+                                                                + why)))
                         .toCompletableFuture()
                         .join();
     }
 
     /** The pod that answers probes. */
     private static IpAddress target(Decided decided, Subject from, Subject to) {
-        var there = Inquiry.grant(decided, to);
-        var here = Inquiry.grant(decided, from).podCidrs();
+        var there = DiagnosticsService.grant(decided, to);
+        var here = DiagnosticsService.grant(decided, from).podCidrs();
         return cloud(decided).probes(there).stream()
                 .filter(probe -> here.stream().anyMatch(own -> own.isV6() == probe.isV6()))
                 .findFirst()

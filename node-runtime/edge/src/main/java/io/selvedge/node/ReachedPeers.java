@@ -2,17 +2,17 @@
 // Copyright the Selvedge authors
 package io.selvedge.node;
 
-import io.selvedge.membership.InReach;
+import io.selvedge.membership.ReachableNodes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.node.status.StatusBoard;
+import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.paths.Health;
 import io.selvedge.paths.PeerHealth;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Whom the fabric plane reaches, by what its actors have left on the board. */
-record ReachedPeers(StatusBoard board) implements InReach {
+record ReachedPeers(StatusRegistry board) implements ReachableNodes {
     @Override
     public boolean cloud() {
         return board.fabric().cloudHeard();

@@ -10,7 +10,7 @@ import io.selvedge.driver.ipsec.OwnIkeKey;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
-import io.selvedge.paths.Association;
+import io.selvedge.paths.IkeSa;
 import io.selvedge.plan.Diff;
 import io.selvedge.plan.IpsecResource;
 import io.selvedge.plan.IpsecResource.Connection;
@@ -229,7 +229,7 @@ public abstract class IpsecBackendContract {
         untilAsserted(() -> assertThat(noneStands(left())).isFalse());
         assertThat(left().associations().getFirst().children())
                 .singleElement()
-                .returns(part, Association.Child::remote);
+                .returns(part, IkeSa.Child::remote);
 
         apply(right(), RIGHT_KEY.publicKey(), rightToLeft(LEFT_KEY.publicKey()));
         left().initiate(leftToRight());
@@ -273,7 +273,7 @@ public abstract class IpsecBackendContract {
         untilAsserted(() ->
                 assertThat(left().associations())
                         .filteredOn(association -> !association.children().isEmpty())
-                        .extracting(Association::connection)
+                        .extracting(IkeSa::connection)
                         .containsExactlyInAnyOrder(leftToRight().name(), out.name()));
         var old =
                 left().associations().stream()
@@ -283,7 +283,7 @@ public abstract class IpsecBackendContract {
         left().terminate(old.id());
         untilAsserted(() ->
                 assertThat(right().associations())
-                        .extracting(Association::connection)
+                        .extracting(IkeSa::connection)
                         .containsExactly(in.name()));
         assertStands(left());
     }
@@ -319,7 +319,7 @@ public abstract class IpsecBackendContract {
         return left().associations().stream()
                 .flatMap(each -> each.children().stream())
                 .filter(child -> child.remote().equals(remote))
-                .map(Association.Child::id)
+                .map(IkeSa.Child::id)
                 .toList();
     }
 
@@ -334,21 +334,21 @@ public abstract class IpsecBackendContract {
     private static void assertStands(IpsecBackend backend) throws IOException {
         assertThat(backend.associations())
                 .singleElement()
-                .returns(Association.State.ESTABLISHED, Association::state)
+                .returns(IkeSa.State.ESTABLISHED, IkeSa::state)
                 .satisfies(association -> assertThat(association.children()).hasSize(1));
     }
 
     private static void assertConnecting(IpsecBackend backend) throws IOException {
         assertThat(backend.associations())
                 .singleElement()
-                .returns(Association.State.CONNECTING, Association::state)
-                .returns(Duration.ZERO, Association::age)
-                .returns(List.of(), Association::children);
+                .returns(IkeSa.State.CONNECTING, IkeSa::state)
+                .returns(Duration.ZERO, IkeSa::age)
+                .returns(List.of(), IkeSa::children);
     }
 
     private static boolean noneStands(IpsecBackend backend) throws IOException {
         return backend.associations().stream()
-                .allMatch(association -> association.state() != Association.State.ESTABLISHED);
+                .allMatch(association -> association.state() != IkeSa.State.ESTABLISHED);
     }
 
     protected static void untilAsserted(ThrowingRunnable assertion) {

@@ -10,7 +10,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.plan.service.Frontend;
 import io.selvedge.plan.service.Frontend.Backend;
 import io.selvedge.plan.service.Frontend.Entry;
-import io.selvedge.plan.service.ServiceGround;
+import io.selvedge.plan.service.ServiceBaseConfig;
 import java.io.IOException;
 import java.util.List;
 import java.util.SortedSet;
@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Test;
 
 /** What every {@link ServiceTable} does. */
 public abstract class ServiceTableContract {
-    protected static final ServiceGround GROUND =
-            new ServiceGround(
+    protected static final ServiceBaseConfig GROUND =
+            new ServiceBaseConfig(
                     cidrs("10.96.0.0/16", "10.100.0.0/24", "fd96::/112"),
                     cidrs("10.244.1.0/24", "fd44:0:0:1::/64"),
                     new TreeSet<>(List.of("ipsec0", "ipsec1")),

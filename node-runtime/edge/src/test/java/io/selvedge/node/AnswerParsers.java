@@ -7,9 +7,9 @@ public final class AnswerParsers {
     private AnswerParsers() {}
 
     public static void read(String answer) {
-        var told = Told.parse(answer);
-        Checked.of("a", told).fields();
-        Landed.of(told, 0).fields(0);
-        Explained.of("a", "b", told).fields();
+        var told = UntrustedReply.parse(answer);
+        NodeCheckResult.of("a", told).fields();
+        ApplyTimes.of(told, 0).fields(0);
+        PathExplanation.of("a", "b", told).fields();
     }
 }

@@ -5,11 +5,11 @@ package io.selvedge.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.ipsec.Esp;
-import io.selvedge.node.metrics.HttpDoor;
+import io.selvedge.node.metrics.MetricsServer;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.OperationLedger;
-import io.selvedge.node.status.StatusBoard;
+import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.testing.SmallFabric;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -44,7 +44,7 @@ class NodeAnswersTest {
     private String answer(String line) throws IOException {
         var file = folder.resolve("node.conf");
         Files.writeString(file, "selvedge.node { name = node1, data-dir = /d, enrolment = /e }");
-        var board = new StatusBoard();
+        var board = new StatusRegistry();
         var status =
                 new NodeStatus(
                         "node1",
@@ -55,7 +55,8 @@ class NodeAnswersTest {
                         () -> Esp.AUTO,
                         Map::of);
         var http =
-                new HttpDoor(board, TreeMap::new, () -> status.metrics(new ProbeCounts(), folder));
+                new MetricsServer(
+                        board, TreeMap::new, () -> status.metrics(new ProbeCounts(), folder));
         var identity = new SmallFabric("127.0.88.0/24", 1).identity(1, folder);
         try (var cluster =
                 new ClusterStarter(

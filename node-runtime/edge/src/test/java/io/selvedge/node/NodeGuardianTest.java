@@ -12,7 +12,6 @@ import akka.actor.testkit.typed.javadsl.TestProbe;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.javadsl.Behaviors;
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Report;
@@ -20,17 +19,18 @@ import io.selvedge.node.core.NodeCore;
 import io.selvedge.node.core.NodeEffect;
 import io.selvedge.node.core.NodeEffect.Pass;
 import io.selvedge.node.core.NodeInput;
-import io.selvedge.node.fabric.FabricActor;
 import io.selvedge.node.health.HealthActor;
 import io.selvedge.node.paths.PathsActor;
+import io.selvedge.node.replication.FabricActor;
 import io.selvedge.node.report.ReportsActor;
 import io.selvedge.node.services.ServicesActor;
 import io.selvedge.node.status.ChangeTimes;
-import io.selvedge.node.status.StatusBoard;
+import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.node.uplinks.UplinksActor;
+import io.selvedge.plan.IncrementalPlanner;
 import io.selvedge.plan.Plan;
-import io.selvedge.plan.StandingPlan;
+import io.selvedge.replication.trust.View;
 import java.time.Duration;
 import java.util.List;
 import java.util.SortedMap;
@@ -56,7 +56,7 @@ class NodeGuardianTest {
     private final TestProbe<ReportsActor.Command> reports = kit.createTestProbe();
     private final AtomicBoolean pathsFail = new AtomicBoolean();
     private final List<Report> reported = new CopyOnWriteArrayList<>();
-    private final AtomicReference<StatusBoard.Decided> decided = new AtomicReference<>();
+    private final AtomicReference<StatusRegistry.Decided> decided = new AtomicReference<>();
     private final ChangeTimes changes = new ChangeTimes(() -> false);
     private final SmallFabric small = new SmallFabric("127.0.85.0/24", 2);
 
@@ -76,7 +76,7 @@ class NodeGuardianTest {
         expect(reports, new ReportsActor.Believe(small.view()));
         expect(reports, new ReportsActor.Bindable(small.address(1)));
         await().untilAsserted(() ->
-                assertThat(decided).hasValue(new StatusBoard.Decided(small.view(), plan)));
+                assertThat(decided).hasValue(new StatusRegistry.Decided(small.view(), plan)));
         assertThat(reported).hasAtLeastOneElementOfType(Report.PlanChanged.class);
     }
 
@@ -153,7 +153,7 @@ class NodeGuardianTest {
     private ActorRef<NodeGuardian.Message> spawn() {
         var core =
                 new NodeCore(
-                        new StandingPlan(SmallFabric.subject(1), SmallFabric.DEFAULTS)::next,
+                        new IncrementalPlanner(SmallFabric.subject(1), SmallFabric.DEFAULTS)::next,
                         INTERVAL,
                         Backoff.between(Duration.ofSeconds(1), INTERVAL));
         return kit.spawn(NodeGuardian.create(core, new Probes()));
@@ -229,7 +229,7 @@ class NodeGuardianTest {
 
         @Override
         public void decided(View view, Plan plan) {
-            decided.set(new StatusBoard.Decided(view, plan));
+            decided.set(new StatusRegistry.Decided(view, plan));
         }
 
         @Override

@@ -5,16 +5,16 @@ package io.selvedge.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.ipsec.Esp;
-import io.selvedge.driver.nft.Count;
+import io.selvedge.driver.nft.NftCounter;
 import io.selvedge.node.status.OperationLedger;
-import io.selvedge.node.status.StatusBoard;
+import io.selvedge.node.status.StatusRegistry;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** What a node answers over its socket. */
 class NodeStatusTest {
-    private final StatusBoard board = new StatusBoard();
+    private final StatusRegistry board = new StatusRegistry();
     private final NodeStatus status =
             new NodeStatus(
                     "node1",
@@ -23,12 +23,12 @@ class NodeStatusTest {
                     () -> Duration.ZERO,
                     () -> null,
                     () -> Esp.AUTO,
-                    () -> Map.of("pair_dropped", new Count(3, 180)));
+                    () -> Map.of("pair_dropped", new NftCounter(3, 180)));
 
     @Test
     void itTellsWhatTheFilterDroppedOnceItHasLookedAtTheMachine() {
         assertThat(status.json()).contains("\"drops\":null");
-        board.leave(new StatusBoard.Machine(null, false));
+        board.leave(new StatusRegistry.Machine(null, false));
         assertThat(status.json()).contains("\"drops\":{\"pair\":3}");
     }
 }

@@ -4,7 +4,7 @@ package io.selvedge.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.node.status.StatusBoard;
+import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.paths.Health;
 import org.junit.jupiter.api.Test;
@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Test;
 class StartingHealthTest {
     @Test
     void aNodeWithPeersDoesNotCarryBeforeAnyOfThemWasLookedAt() {
-        var board = new StatusBoard();
-        board.leave(new StatusBoard.Machine(new SmallFabric("127.0.86.0/24", 1).plan(1), true));
+        var board = new StatusRegistry();
+        board.leave(new StatusRegistry.Machine(new SmallFabric("127.0.86.0/24", 1).plan(1), true));
         assertThat(board.health()).isEqualTo(Health.UNKNOWN);
     }
 }

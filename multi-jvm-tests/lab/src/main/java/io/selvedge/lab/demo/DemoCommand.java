@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab.demo;
 
-import io.selvedge.command.ExitCode;
+import io.selvedge.cli.support.ExitCode;
 import io.selvedge.lab.Interruptible;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.LabSession;

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab.demo;
 
-import io.selvedge.command.Table;
+import io.selvedge.cli.support.Table;
 import io.selvedge.lab.Exec;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;

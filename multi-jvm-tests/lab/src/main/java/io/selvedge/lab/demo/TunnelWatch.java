@@ -6,7 +6,7 @@ import io.selvedge.lab.Exec;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.NodeAnswer;
-import io.selvedge.plan.NodeDefaults;
+import io.selvedge.plan.HostConfig;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -82,9 +82,9 @@ final class TunnelWatch {
                         "route",
                         "show",
                         "table",
-                        "" + NodeDefaults.PATH_TABLE,
+                        "" + HostConfig.PATH_TABLE,
                         "dev",
-                        NodeDefaults.DIRECT_DEVICE);
+                        HostConfig.DIRECT_DEVICE);
         var now = Exec.run(lab.netns(node).command(show), "").out();
         var before = routes.putIfAbsent(node, now);
         if (before != null && !before.equals(now)) {

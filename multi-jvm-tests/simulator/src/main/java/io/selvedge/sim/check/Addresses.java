@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.check;
 
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Subject;
-import io.selvedge.sim.world.Broken;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.View;
+import io.selvedge.sim.world.InvariantViolation;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -39,7 +39,8 @@ final class Addresses {
     private void check(Subject node, Object given) {
         var owner = owners.putIfAbsent(given, node);
         if (owner != null && !owner.equals(node)) {
-            throw new Broken(NAME, "%s is given to %s, and was %s's".formatted(given, node, owner));
+            throw new InvariantViolation(
+                    NAME, "%s is given to %s, and was %s's".formatted(given, node, owner));
         }
     }
 
@@ -55,7 +56,7 @@ final class Addresses {
                     says.podCidrs().stream()
                             .anyMatch(cidr -> pods.stream().anyMatch(cidr::overlaps));
             if (!fresh || overlaps) {
-                throw new Broken(
+                throw new InvariantViolation(
                         NAME,
                         "node %d believes that %s has what another has"
                                 .formatted(node, says.name()));

@@ -3,8 +3,8 @@
 package io.selvedge.sim.check;
 
 import io.selvedge.sim.ike.OverlayPacket;
-import io.selvedge.sim.scenario.Act;
-import io.selvedge.sim.world.Broken;
+import io.selvedge.sim.scenario.ScenarioEvent;
+import io.selvedge.sim.world.InvariantViolation;
 import io.selvedge.sim.world.Verdict;
 import io.selvedge.sim.world.World;
 
@@ -18,11 +18,11 @@ final class Continuity {
     private static final long FORGETS_MILLIS = 30_000;
 
     private final World world;
-    private final Passage passage;
+    private final PacketInvariants passage;
     private final boolean applies;
     private final boolean[][] reached;
 
-    Continuity(World world, Passage passage) {
+    Continuity(World world, PacketInvariants passage) {
         this.world = world;
         this.passage = passage;
         this.applies = world.scenario().isCalm();
@@ -58,7 +58,7 @@ final class Continuity {
         if (verdict instanceof Verdict.Delivered) {
             reached[from][to] = true;
         } else if (reached[from][to] && !isSettling(verdict, packet)) {
-            throw new Broken(
+            throw new InvariantViolation(
                     "no decision cuts who was connected",
                     "pods of node %d reached those of node %d, and nothing went wrong: %s"
                             .formatted(from, to, verdict));
@@ -80,7 +80,7 @@ final class Continuity {
         long now = world.timeline().now();
         return world.scenario().acts().stream()
                 .anyMatch(act ->
-                        act instanceof Act.Leaves(var at, _, var who)
+                        act instanceof ScenarioEvent.Leaves(var at, _, var who)
                                 && who == node
                                 && at <= now
                                 && now - at < FORGETS_MILLIS);

@@ -2,10 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.check;
 
-import io.selvedge.fabric.gossip.SignedDatagram;
-import io.selvedge.fabric.node.FabricEffect;
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.Slot;
@@ -16,10 +12,14 @@ import io.selvedge.plan.Plan;
 import io.selvedge.plan.Planned;
 import io.selvedge.plan.Reason;
 import io.selvedge.plan.service.ServiceFacts;
+import io.selvedge.replication.gossip.SignedDatagram;
+import io.selvedge.replication.node.FabricEffect;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.View;
 import io.selvedge.sim.ike.Sa;
-import io.selvedge.sim.world.Broken;
+import io.selvedge.sim.world.InvariantObserver;
+import io.selvedge.sim.world.InvariantViolation;
 import io.selvedge.sim.world.SimNode;
-import io.selvedge.sim.world.Witness;
 import io.selvedge.sim.world.World;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.MalformedRecord;
@@ -32,14 +32,14 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Safety: looks after every event at the nodes that it touched, and throws {@link Broken} at what
- * must never be.
+ * Safety: looks after every event at the nodes that it touched, and throws {@link
+ * InvariantViolation} at what must never be.
  */
-public final class Invariants implements Witness {
+public final class Invariants implements InvariantObserver {
     private final World world;
     private final Oracle oracle;
     private final NameChecks names;
-    private final Passage passage;
+    private final PacketInvariants passage;
     private final Continuity continuity;
     private final Addresses addresses = new Addresses();
     private final List<Watched> nodes = new ArrayList<>();
@@ -62,7 +62,7 @@ public final class Invariants implements Witness {
         this.world = world;
         this.oracle = new Oracle(world.authority());
         this.names = new NameChecks(world);
-        this.passage = new Passage(world);
+        this.passage = new PacketInvariants(world);
         this.continuity = new Continuity(world, passage);
         for (var node : world.nodes()) {
             nodes.add(new Watched());
@@ -148,7 +148,8 @@ public final class Invariants implements Witness {
             }
             return records;
         } catch (MalformedRecord unreadable) {
-            throw new Broken("nothing unreadable is told", String.valueOf(unreadable.getMessage()));
+            throw new InvariantViolation(
+                    "nothing unreadable is told", String.valueOf(unreadable.getMessage()));
         }
     }
 
@@ -328,7 +329,7 @@ public final class Invariants implements Witness {
 
     static void check(boolean holds, String invariant, Supplier<String> explanation) {
         if (!holds) {
-            throw new Broken(invariant, explanation.get());
+            throw new InvariantViolation(invariant, explanation.get());
         }
     }
 }

@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.check;
 
-import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Slot;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
+import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.sim.world.SimNode;
 import io.selvedge.sim.world.Verdict;
 import io.selvedge.sim.world.World;
@@ -24,11 +24,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Liveness {
     private final World world;
-    private final Passage passage;
+    private final PacketInvariants passage;
 
     public Liveness(World world) {
         this.world = world;
-        this.passage = new Passage(world);
+        this.passage = new PacketInvariants(world);
     }
 
     /** The nodes that people want. */

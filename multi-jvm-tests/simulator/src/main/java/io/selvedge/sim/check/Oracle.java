@@ -2,9 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.check;
 
-import io.selvedge.fabric.index.RecordSet;
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.record.Statement;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload.Community;
@@ -13,6 +10,9 @@ import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.FilterResource.Pair;
+import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.record.SignedRecord;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -28,7 +28,7 @@ import java.util.TreeMap;
  */
 final class Oracle {
     private final RecordKey authority;
-    private final Map<Bytes, Optional<Statement>> read = new HashMap<>();
+    private final Map<Bytes, Optional<DecodedRecord>> read = new HashMap<>();
 
     Oracle(RecordKey authority) {
         this.authority = authority;
@@ -80,14 +80,14 @@ final class Oracle {
     }
 
     /** What the authority said, where it did not contradict itself. */
-    private List<Statement> said(RecordSet held) {
+    private List<DecodedRecord> said(RecordSet held) {
         var bySlot = new HashMap<Object, List<SignedRecord>>();
         for (var record : held.records()) {
             if (record.header().writer().equals(authority)) {
                 bySlot.computeIfAbsent(record.slot(), _ -> new ArrayList<>()).add(record);
             }
         }
-        var said = new ArrayList<Statement>();
+        var said = new ArrayList<DecodedRecord>();
         for (var records : bySlot.values()) {
             if (records.size() == 1) {
                 var record = records.getFirst();

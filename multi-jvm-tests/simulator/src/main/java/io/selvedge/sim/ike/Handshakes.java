@@ -7,7 +7,7 @@ import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.sim.ike.IkePacket.AuthReply;
 import io.selvedge.sim.ike.IkePacket.AuthRequest;
 import io.selvedge.sim.ike.IkePacket.InitReply;
-import io.selvedge.sim.net.Spot;
+import io.selvedge.sim.net.UdpEndpoint;
 import java.util.Collections;
 import org.jspecify.annotations.Nullable;
 
@@ -20,7 +20,7 @@ final class Handshakes {
     }
 
     /** Any daemon with a connection answers whom it knows nothing of yet. */
-    void init(Spot from, long spi) {
+    void init(UdpEndpoint from, long spi) {
         if (!daemon.connections().isEmpty()) {
             daemon.answer(from, new InitReply(spi));
         }
@@ -48,7 +48,7 @@ final class Handshakes {
     }
 
     /** Asked again, because the answer was lost, it answers the same. */
-    void auth(Spot from, AuthRequest request, long now) {
+    void auth(UdpEndpoint from, AuthRequest request, long now) {
         var known = daemon.byPeerSpi(request.initiatorSpi());
         if (known != null) {
             known.heardAt = now;

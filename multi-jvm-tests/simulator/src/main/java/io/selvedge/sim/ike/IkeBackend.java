@@ -4,10 +4,10 @@ package io.selvedge.sim.ike;
 
 import io.selvedge.driver.IpsecBackend;
 import io.selvedge.model.IkeKey;
-import io.selvedge.paths.Association;
+import io.selvedge.paths.IkeSa;
 import io.selvedge.plan.Diff;
 import io.selvedge.plan.IpsecResource;
-import io.selvedge.sim.machine.InjectedFaults;
+import io.selvedge.sim.host.InjectedFaults;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -73,7 +73,7 @@ public final class IkeBackend implements IpsecBackend {
     }
 
     @Override
-    public List<Association> associations() throws IOException {
+    public List<IkeSa> associations() throws IOException {
         faults.answering();
         var listed = daemon.sas().stream().map(IkeBackend::view).toList();
         daemon.sas().forEach(sa -> sa.betweenChildren = false);
@@ -134,9 +134,9 @@ public final class IkeBackend implements IpsecBackend {
         return held;
     }
 
-    private static Association view(Sa sa) {
+    private static IkeSa view(Sa sa) {
         var child =
-                new Association.Child(
+                new IkeSa.Child(
                         sa.child,
                         sa.localSelectors,
                         sa.remoteSelectors,
@@ -147,7 +147,7 @@ public final class IkeBackend implements IpsecBackend {
         var children = new ArrayList<>(List.of(child));
         if (sa.transit != null) {
             children.add(
-                    new Association.Child(
+                    new IkeSa.Child(
                             sa.transitChild,
                             sa.transit.local(),
                             sa.transit.remote(),
@@ -156,11 +156,11 @@ public final class IkeBackend implements IpsecBackend {
                             0,
                             0));
         }
-        return new Association(
+        return new IkeSa(
                 sa.id,
                 sa.connection.name(),
                 sa.established ? sa.connection.remoteId() : "%any",
-                sa.established ? Association.State.ESTABLISHED : Association.State.CONNECTING,
+                sa.established ? IkeSa.State.ESTABLISHED : IkeSa.State.CONNECTING,
                 sa.initiator,
                 sa.local,
                 sa.remote.address(),

@@ -16,8 +16,8 @@ import io.selvedge.sim.ike.IkePacket.Esp;
 import io.selvedge.sim.ike.IkePacket.InitReply;
 import io.selvedge.sim.ike.IkePacket.InitRequest;
 import io.selvedge.sim.ike.IkePacket.Knocking;
-import io.selvedge.sim.net.Spot;
 import io.selvedge.sim.net.Timeline;
+import io.selvedge.sim.net.UdpEndpoint;
 import io.selvedge.sim.net.Underlay;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -209,7 +209,7 @@ public final class IkeDaemon {
 
     private void begin(Connection connection) {
         if (!connection.remoteAddresses().isEmpty()) {
-            var remote = new Spot(connection.remoteAddresses().getFirst(), port(connection));
+            var remote = new UdpEndpoint(connection.remoteAddresses().getFirst(), port(connection));
             var sa = add(connection, true, remote);
             ask(sa, new InitRequest(sa.spi));
             changed();
@@ -220,7 +220,7 @@ public final class IkeDaemon {
         return connection.remotePort() == 500 ? 4500 : connection.remotePort();
     }
 
-    Sa add(Connection connection, boolean initiator, Spot remote) {
+    Sa add(Connection connection, boolean initiator, UdpEndpoint remote) {
         long id = ++lastId;
         // The node and the port in it make it unlike any other daemon's.
         long spi = (id << 24) | ((long) node << 17) | port;
@@ -259,7 +259,7 @@ public final class IkeDaemon {
         }
     }
 
-    void answer(Spot to, IkePacket packet) {
+    void answer(UdpEndpoint to, IkePacket packet) {
         underlay.send(node, port, to, packet.size(), packet);
     }
 
@@ -291,7 +291,9 @@ public final class IkeDaemon {
             var addresses = sa.connection.remoteAddresses();
             sa.rounds++;
             sa.local = underlay.addressOf(node);
-            sa.remote = new Spot(addresses.get(sa.rounds % addresses.size()), port(sa.connection));
+            sa.remote =
+                    new UdpEndpoint(
+                            addresses.get(sa.rounds % addresses.size()), port(sa.connection));
             ask(sa, new InitRequest(sa.spi));
             return;
         }
@@ -329,7 +331,7 @@ public final class IkeDaemon {
     }
 
     /** A packet came out of the underlay; gives the inner packet of a tunnel's. */
-    public @Nullable OverlayPacket receive(Spot from, IkePacket packet) {
+    public @Nullable OverlayPacket receive(UdpEndpoint from, IkePacket packet) {
         if (!running) {
             return null;
         }
@@ -375,7 +377,7 @@ public final class IkeDaemon {
     }
 
     /** Follows a peer whose NAT gave it another port. */
-    private @Nullable Sa heard(long spi, Spot from) {
+    private @Nullable Sa heard(long spi, UdpEndpoint from) {
         var sa = bySpi.get(spi);
         if (sa == null || !sa.established) {
             return null;

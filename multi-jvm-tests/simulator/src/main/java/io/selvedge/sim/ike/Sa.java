@@ -6,7 +6,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.IpsecResource.Selectors;
-import io.selvedge.sim.net.Spot;
+import io.selvedge.sim.net.UdpEndpoint;
 import java.util.Collections;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +18,7 @@ public final class Sa {
     final Connection connection;
     final boolean initiator;
     IpAddress local;
-    Spot remote;
+    UdpEndpoint remote;
     long peerSpi;
     boolean established;
 
@@ -50,7 +50,13 @@ public final class Sa {
     int exchange;
     int rounds;
 
-    Sa(long id, long spi, Connection connection, boolean initiator, IpAddress local, Spot remote) {
+    Sa(
+            long id,
+            long spi,
+            Connection connection,
+            boolean initiator,
+            IpAddress local,
+            UdpEndpoint remote) {
         this.id = id;
         this.spi = spi;
         this.connection = connection;

@@ -21,7 +21,7 @@ final class NatBox {
     private final long timeoutMillis;
     private final boolean strict;
     private final boolean symmetric;
-    private final Map<List<Spot>, Mapping> byInside = new HashMap<>();
+    private final Map<List<UdpEndpoint>, Mapping> byInside = new HashMap<>();
     private final Map<Integer, Mapping> byPort = new HashMap<>();
     private int nextPort = FIRST_PORT;
 
@@ -36,12 +36,12 @@ final class NatBox {
     }
 
     private static final class Mapping {
-        private final Spot inside;
+        private final UdpEndpoint inside;
         private final int port;
-        private final Set<Spot> contacted = new HashSet<>();
+        private final Set<UdpEndpoint> contacted = new HashSet<>();
         private long usedAt;
 
-        Mapping(Spot inside, int port) {
+        Mapping(UdpEndpoint inside, int port) {
             this.inside = inside;
             this.port = port;
         }
@@ -52,7 +52,7 @@ final class NatBox {
     }
 
     /** What a packet from inside looks like to the world. */
-    Spot translate(Spot inside, Spot to, long now) {
+    UdpEndpoint translate(UdpEndpoint inside, UdpEndpoint to, long now) {
         var mapping = byInside.get(key(inside, to));
         if (mapping == null || now - mapping.usedAt > timeoutMillis) {
             if (mapping != null) {
@@ -64,20 +64,20 @@ final class NatBox {
         }
         mapping.usedAt = now;
         mapping.contacted.add(to);
-        return new Spot(outside, mapping.port);
+        return new UdpEndpoint(outside, mapping.port);
     }
 
     /** What a packet from inside would look like; remembers nothing. */
-    Spot seen(Spot inside, Spot to, long now) {
+    UdpEndpoint seen(UdpEndpoint inside, UdpEndpoint to, long now) {
         var mapping = byInside.get(key(inside, to));
         if (mapping == null || now - mapping.usedAt > timeoutMillis) {
-            return new Spot(outside, nextPort);
+            return new UdpEndpoint(outside, nextPort);
         }
-        return new Spot(outside, mapping.port);
+        return new UdpEndpoint(outside, mapping.port);
     }
 
     /** The inner spot that a packet from the world is for; null when it is dropped. */
-    @Nullable Spot admit(int port, Spot from, long now) {
+    @Nullable UdpEndpoint admit(int port, UdpEndpoint from, long now) {
         var mapping = byPort.get(port);
         if (mapping == null || now - mapping.usedAt > timeoutMillis) {
             return null;
@@ -85,7 +85,7 @@ final class NatBox {
         return !strict || mapping.contacted.contains(from) ? mapping.inside : null;
     }
 
-    private List<Spot> key(Spot inside, Spot to) {
+    private List<UdpEndpoint> key(UdpEndpoint inside, UdpEndpoint to) {
         return symmetric ? List.of(inside, to) : List.of(inside);
     }
 

@@ -28,7 +28,7 @@ public final class Underlay {
     /** Told what arrives. */
     @FunctionalInterface
     public interface Receiver {
-        void arrive(int node, int port, Spot from, Object what, boolean corrupt);
+        void arrive(int node, int port, UdpEndpoint from, Object what, boolean corrupt);
     }
 
     /** Where a node is. */
@@ -44,7 +44,7 @@ public final class Underlay {
     }
 
     /** Where a datagram comes out, and from where it seems to come. */
-    public record Way(int node, int port, Spot seenFrom) {}
+    public record Way(int node, int port, UdpEndpoint seenFrom) {}
 
     public Underlay(Timeline timeline, long seed, int nodes) {
         this.timeline = timeline;
@@ -130,7 +130,7 @@ public final class Underlay {
     }
 
     /** Sends from a node's address as it is now. */
-    public void send(int node, int port, Spot to, int bytes, Object what) {
+    public void send(int node, int port, UdpEndpoint to, int bytes, Object what) {
         var way = way(node, port, to, true);
         if (way == null) {
             return;
@@ -160,7 +160,7 @@ public final class Underlay {
     public void multicast(int node, int port, int bytes, Object what) {
         for (int other = 0; other < nodes; other++) {
             if (other != node && places[other].site == places[node].site) {
-                send(node, port, new Spot(places[other].address, port), bytes, what);
+                send(node, port, new UdpEndpoint(places[other].address, port), bytes, what);
             }
         }
     }
@@ -170,13 +170,13 @@ public final class Underlay {
      *
      * @param sent whether it is more than thought of, and so keeps its NAT open
      */
-    public @Nullable Way wayNow(int node, int port, Spot to, boolean sent) {
+    public @Nullable Way wayNow(int node, int port, UdpEndpoint to, boolean sent) {
         var way = way(node, port, to, sent);
         return way == null || isCut(node, way.node()) ? null : way;
     }
 
-    private @Nullable Way way(int node, int port, Spot to, boolean remember) {
-        var own = new Spot(places[node].address, port);
+    private @Nullable Way way(int node, int port, UdpEndpoint to, boolean remember) {
+        var own = new UdpEndpoint(places[node].address, port);
         var target = byAddress.get(to.address());
         if (target != null && places[target].site == places[node].site) {
             return new Way(target, to.port(), own);
@@ -193,7 +193,7 @@ public final class Underlay {
         return inside == null || behind == null ? null : new Way(behind, inside.port(), seen);
     }
 
-    private Spot outside(NatBox nat, Spot own, Spot to, boolean remember) {
+    private UdpEndpoint outside(NatBox nat, UdpEndpoint own, UdpEndpoint to, boolean remember) {
         return remember
                 ? nat.translate(own, to, timeline.now())
                 : nat.seen(own, to, timeline.now());

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.scale;
 
-import io.selvedge.fabric.record.SignedRecord;
+import io.selvedge.replication.record.SignedRecord;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;

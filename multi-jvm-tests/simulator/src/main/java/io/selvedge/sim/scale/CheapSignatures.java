@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.scale;
 
-import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Header;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordKey;
+import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.wire.MalformedRecord;
 import io.selvedge.wire.RecordCodec;
 import java.util.zip.CRC32C;

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.scale;
 
-import io.selvedge.fabric.trust.View;
+import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -21,7 +21,7 @@ final class HeapCost {
 
     /** Nodes whose gossip has gone on for a while, and what each believes. */
     private record Woven(ScaleWorld world, List<View> views) {
-        static Woven of(Layout layout, Archive archive, List<Integer> nodes) {
+        static Woven of(Layout layout, RecordCorpus archive, List<Integer> nodes) {
             var world = new ScaleWorld(layout, archive, nodes, false);
             world.run(MINUTES * 60_000L, _ -> {});
             var views = new ArrayList<View>();
@@ -32,7 +32,7 @@ final class HeapCost {
     }
 
     /** Records, view and gossip of an edge, in bytes. */
-    static long bytesPerNode(Layout layout, Archive archive) {
+    static long bytesPerNode(Layout layout, RecordCorpus archive) {
         var members = layout.members(0);
         boolean naive = layout.settings().naive();
         int edges = Math.min(members.size(), naive ? NAIVE_EDGES : EDGES_MAX);

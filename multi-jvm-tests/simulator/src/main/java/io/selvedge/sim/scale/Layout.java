@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.scale;
 
-import io.selvedge.fabric.gossip.Gossip.Nearness;
-import io.selvedge.fabric.gossip.Tier;
-import io.selvedge.fabric.trust.Subscriptions;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
+import io.selvedge.replication.gossip.Gossip.Nearness;
+import io.selvedge.replication.gossip.RateClass;
+import io.selvedge.replication.trust.Subscriptions;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -50,7 +50,9 @@ final class Layout {
             subjects.add(new Subject(CLUSTER, uid(random)));
             ownScopes.add(new Scope.OfNode(subjects.getLast()));
             nearness.add(
-                    new Nearness(siteName(node), node == CONNECTOR ? Tier.AUTHORITY : Tier.EDGE));
+                    new Nearness(
+                            siteName(node),
+                            node == CONNECTOR ? RateClass.AUTHORITY : RateClass.EDGE));
             backbone.add(new TreeSet<>());
             naive.add(new TreeSet<>());
             if (node != CONNECTOR) {

@@ -2,15 +2,15 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.scale;
 
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.record.Statement;
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.plan.NodeDefaults;
+import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.IncrementalPlanner;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.Planner;
-import io.selvedge.plan.StandingPlan;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -26,8 +26,8 @@ import java.util.function.IntFunction;
  * @param incrementalMillis to believe and plan anew after a peer's endpoint has changed
  */
 record PlanCost(double viewMillis, double fullMillis, double incrementalMillis) {
-    private static final NodeDefaults DEFAULTS =
-            new NodeDefaults(
+    private static final HostConfig DEFAULTS =
+            new HostConfig(
                     "ipsec0",
                     "ipsec1",
                     "selvedge0",
@@ -42,7 +42,7 @@ record PlanCost(double viewMillis, double fullMillis, double incrementalMillis) 
     private static final int WARM_UP = 200;
     private static final int ROUNDS = 101;
 
-    static PlanCost of(Layout layout, Archive archive) {
+    static PlanCost of(Layout layout, RecordCorpus archive) {
         int edge = layout.members(0).getFirst();
         int peer = layout.members(0).getLast();
         var self = layout.subject(edge);
@@ -53,7 +53,7 @@ record PlanCost(double viewMillis, double fullMillis, double incrementalMillis) 
         }
         var scope = layout.ownScope(peer);
         var said = statements.stream().filter(each -> each.header().scope().equals(scope)).toList();
-        var changes = new ArrayList<Map<Scope, List<Statement>>>();
+        var changes = new ArrayList<Map<Scope, List<DecodedRecord>>>();
         for (int version = 2; version < 4; version++) {
             var endpoint = archive.endpoint(peer, version).statement().orElseThrow();
             var slot = endpoint.header().slot();
@@ -73,22 +73,22 @@ record PlanCost(double viewMillis, double fullMillis, double incrementalMillis) 
 
     /** A node's view and plan, carried from change to change. */
     private static final class Standing {
-        private final StandingPlan plan;
+        private final IncrementalPlanner plan;
         private View view;
 
         Standing(Subject self, View view) {
-            this.plan = new StandingPlan(self, DEFAULTS);
+            this.plan = new IncrementalPlanner(self, DEFAULTS);
             this.view = view;
             plan.next(view);
         }
 
-        Plan change(Map<Scope, List<Statement>> changed) {
+        Plan change(Map<Scope, List<DecodedRecord>> changed) {
             view = view.update(changed);
             return plan.next(view);
         }
     }
 
-    private static List<Statement> statements(Collection<SignedRecord> records) {
+    private static List<DecodedRecord> statements(Collection<SignedRecord> records) {
         return records.stream().flatMap(record -> record.statement().stream()).toList();
     }
 

@@ -38,7 +38,7 @@ public final class ScaleRun {
     private final ScaleSettings settings;
     private final Meter meter;
     private final Layout layout;
-    private final Archive archive;
+    private final RecordCorpus archive;
     private final Random random;
     private double idleBytesPerMilli;
     private long version = 1;
@@ -48,7 +48,7 @@ public final class ScaleRun {
         this.meter = meter;
         meter.begin("drawing %,d nodes".formatted(settings.nodes()));
         layout = new Layout(settings);
-        archive = new Archive(layout);
+        archive = new RecordCorpus(layout);
         random = new Random(settings.seed() + 1);
     }
 

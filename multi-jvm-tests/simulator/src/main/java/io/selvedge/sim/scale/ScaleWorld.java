@@ -2,15 +2,15 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.scale;
 
-import io.selvedge.fabric.gossip.Gossip;
-import io.selvedge.fabric.gossip.Gossip.Nearness;
-import io.selvedge.fabric.gossip.GossipSettings;
-import io.selvedge.fabric.index.RecordSet;
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.trust.Subscriptions;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
+import io.selvedge.replication.gossip.Gossip;
+import io.selvedge.replication.gossip.Gossip.Nearness;
+import io.selvedge.replication.gossip.GossipSettings;
+import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.Subscriptions;
 import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.MalformedRecord;
@@ -50,9 +50,9 @@ final class ScaleWorld {
     private static final int ANNOUNCE_TICKS = 20;
 
     private final Layout layout;
-    private final Archive archive;
+    private final RecordCorpus archive;
     private final SplittableRandom random;
-    private final Calendar calendar = new Calendar();
+    private final TimerWheel calendar = new TimerWheel();
     private final Map<Subject, Integer> numbers = new HashMap<>();
     private final boolean shared;
     private final @Nullable SimulatedNode[] nodes;
@@ -84,7 +84,7 @@ final class ScaleWorld {
     }
 
     /** All nodes of the layout, sharing their records. */
-    ScaleWorld(Layout layout, Archive archive) {
+    ScaleWorld(Layout layout, RecordCorpus archive) {
         this(layout, archive, IntStream.range(0, layout.nodes()).boxed().toList(), true);
     }
 
@@ -94,7 +94,7 @@ final class ScaleWorld {
      * @param shared whether nodes have records and messages in common; else each has its own, read
      *     from bytes, as nodes on machines of their own do
      */
-    ScaleWorld(Layout layout, Archive archive, List<Integer> present, boolean shared) {
+    ScaleWorld(Layout layout, RecordCorpus archive, List<Integer> present, boolean shared) {
         var settings = layout.settings();
         this.layout = layout;
         this.archive = archive;
@@ -219,7 +219,7 @@ final class ScaleWorld {
         return true;
     }
 
-    private void happen(Calendar.Bucket bucket, int index) {
+    private void happen(TimerWheel.Bucket bucket, int index) {
         int from = bucket.from(index);
         int to = bucket.to(index);
         var message = bucket.message(index);

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.scale;
 
-import io.selvedge.fabric.gossip.SignedDatagram;
+import io.selvedge.replication.gossip.SignedDatagram;
 import java.util.Arrays;
 
 /** The bytes that each node sent and received: datagrams with their heads, before any ESP. */

@@ -22,18 +22,18 @@ import org.jspecify.annotations.Nullable;
  */
 public record Scenario(
         long seed,
-        List<SitePlace> sites,
+        List<SiteSpec> sites,
         List<Member> members,
         List<SortedSet<Integer>> communities,
         LinkFaults links,
-        List<Act> acts,
+        List<ScenarioEvent> acts,
         long faultMillis,
         double healLoss) {
     public Scenario {
         sites = List.copyOf(sites);
         members = List.copyOf(members);
         communities = communities.stream().<SortedSet<Integer>>map(TreeSet::new).toList();
-        acts = acts.stream().sorted(Comparator.comparingLong(Act::at)).toList();
+        acts = acts.stream().sorted(Comparator.comparingLong(ScenarioEvent::at)).toList();
     }
 
     /** Whether nothing goes wrong in it: people change their minds, and that is all. */
@@ -42,10 +42,10 @@ public record Scenario(
                 && healLoss == 0
                 && acts.stream()
                         .allMatch(act ->
-                                act instanceof Act.Joins
-                                        || act instanceof Act.Leaves
-                                        || act instanceof Act.PodsOfAll
-                                        || act instanceof Act.PodsOfNode);
+                                act instanceof ScenarioEvent.Joins
+                                        || act instanceof ScenarioEvent.Leaves
+                                        || act instanceof ScenarioEvent.PodsOfAll
+                                        || act instanceof ScenarioEvent.PodsOfNode);
     }
 
     /** Whether a node is a connector: all in the cloud's site are. */
@@ -58,7 +58,7 @@ public record Scenario(
         return !isConnector(node) && members.get(node).annotated() && node % 2 == 1;
     }
 
-    public Scenario withActs(List<Act> wanted) {
+    public Scenario withActs(List<ScenarioEvent> wanted) {
         return new Scenario(
                 seed, sites, members, communities, links, wanted, faultMillis, healLoss);
     }
@@ -86,7 +86,7 @@ public record Scenario(
                 members.subList(0, last),
                 without,
                 links,
-                acts.stream().filter(act -> !Acts.concerns(act, last)).toList(),
+                acts.stream().filter(act -> !ScenarioEvents.concerns(act, last)).toList(),
                 faultMillis,
                 healLoss);
     }

@@ -2,8 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
-import io.selvedge.fabric.gossip.SignedDatagram;
-import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Community;
@@ -14,8 +12,10 @@ import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
+import io.selvedge.replication.gossip.SignedDatagram;
+import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.sim.ike.OverlayPacket;
-import io.selvedge.sim.scenario.Act.Misuse;
+import io.selvedge.sim.scenario.ScenarioEvent.Misuse;
 import io.selvedge.wire.GossipMessage;
 import java.util.ArrayList;
 import java.util.List;
@@ -79,7 +79,7 @@ final class HostileNode {
             case OWN_COMMUNITY -> {
                 var all = new TreeSet<Subject>();
                 world.nodes().forEach(each -> all.add(each.subject()));
-                var subject = new Subject(Cloud.CLUSTER, "community:c0");
+                var subject = new Subject(SimAuthority.CLUSTER, "community:c0");
                 yield List.of(
                         node.signer()
                                 .sign(
@@ -98,7 +98,8 @@ final class HostileNode {
                                     version(),
                                     new Observation(IpAddress.parse("203.0.113.9"), 4500, false)));
             case FALSE_REVOCATION -> {
-                var subject = new Subject(Cloud.CLUSTER, "key:" + victim.signer().key().hex());
+                var subject =
+                        new Subject(SimAuthority.CLUSTER, "key:" + victim.signer().key().hex());
                 yield List.of(
                         node.signer()
                                 .sign(
@@ -112,7 +113,7 @@ final class HostileNode {
             case FLOOD -> {
                 var flood = new ArrayList<SignedRecord>();
                 for (int i = 0; i < FLOOD; i++) {
-                    var subject = new Subject(Cloud.CLUSTER, "flood-" + i);
+                    var subject = new Subject(SimAuthority.CLUSTER, "flood-" + i);
                     flood.add(
                             node.signer()
                                     .sign(

@@ -5,8 +5,8 @@ package io.selvedge.sim.world;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.FilterResource;
+import io.selvedge.plan.HostConfig;
 import io.selvedge.plan.IpResource;
-import io.selvedge.plan.NodeDefaults;
 import io.selvedge.sim.ike.OverlayPacket;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -82,7 +82,7 @@ public record KernelTables(
                 case IpResource.Address(var address, _) -> addresses.add(address);
                 case IpResource.RuleToTable rule -> pathRules.add(rule.v6());
                 case IpResource.RuleToMain(var to, var priority)
-                        when priority == NodeDefaults.PAST_DAEMON_PRIORITY ->
+                        when priority == HostConfig.PAST_DAEMON_PRIORITY ->
                         pathsAlone.add(to);
                 case IpResource.ProbeRule _ -> probeRules = true;
                 case IpResource.ProbeStop _ -> probeStops = true;

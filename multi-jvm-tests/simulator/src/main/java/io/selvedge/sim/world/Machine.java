@@ -8,10 +8,10 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.plan.Conflist;
 import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.IpResource;
+import io.selvedge.sim.host.CrashPoint;
+import io.selvedge.sim.host.InjectedFaults;
+import io.selvedge.sim.host.KernelPart;
 import io.selvedge.sim.ike.IkeDaemon;
-import io.selvedge.sim.machine.Fuse;
-import io.selvedge.sim.machine.InjectedFaults;
-import io.selvedge.sim.machine.KernelPart;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +36,7 @@ public final class Machine {
     /**
      * @param direct null on a connector
      */
-    Machine(Fuse fuse, IkeDaemon relay, @Nullable IkeDaemon direct) {
+    Machine(CrashPoint fuse, IkeDaemon relay, @Nullable IkeDaemon direct) {
         this.ip = new KernelPart<>("ip", new InjectedFaults(fuse));
         this.filter = new KernelPart<>("nft", new InjectedFaults(fuse));
         this.cni = new KernelPart<>("cni", new InjectedFaults(fuse));

@@ -3,11 +3,11 @@
 package io.selvedge.sim.world;
 
 import io.selvedge.disk.MemoryDisk;
-import io.selvedge.fabric.index.RecordSet;
-import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.model.Version;
 import io.selvedge.node.store.RecordFile;
 import io.selvedge.node.store.SequenceFile;
+import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Predicate;

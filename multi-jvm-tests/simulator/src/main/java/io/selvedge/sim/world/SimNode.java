@@ -3,19 +3,19 @@
 package io.selvedge.sim.world;
 
 import io.selvedge.disk.MemoryDisk;
-import io.selvedge.fabric.index.RecordSet;
-import io.selvedge.fabric.node.FabricNode;
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.record.Signer;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
-import io.selvedge.paths.Knock;
+import io.selvedge.paths.IkeProbe;
+import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.node.RecordReplica;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.Signer;
+import io.selvedge.sim.host.CrashPoint;
+import io.selvedge.sim.host.Crashed;
 import io.selvedge.sim.ike.IkeDaemon;
-import io.selvedge.sim.machine.Crashed;
-import io.selvedge.sim.machine.Fuse;
-import io.selvedge.sim.net.Spot;
+import io.selvedge.sim.net.UdpEndpoint;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
@@ -33,7 +33,7 @@ public final class SimNode {
     private final int number;
     private final Subject subject;
     private final Signer signer;
-    private final Fuse fuse = new Fuse();
+    private final CrashPoint fuse = new CrashPoint();
     private final NodeStore store = new NodeStore();
     private final NodeClock clock;
     private final SplittableRandom random;
@@ -45,7 +45,7 @@ public final class SimNode {
     SimNode(World world, int number, Signer signer) {
         this.world = world;
         this.number = number;
-        this.subject = new Subject(Cloud.CLUSTER, "u" + number);
+        this.subject = new Subject(SimAuthority.CLUSTER, "u" + number);
         this.signer = signer;
         this.clock = new NodeClock(world.timeline());
         this.random = new SplittableRandom(world.scenario().seed() * 7_919 + number);
@@ -89,7 +89,7 @@ public final class SimNode {
         return store;
     }
 
-    Fuse fuse() {
+    CrashPoint fuse() {
         return fuse;
     }
 
@@ -112,7 +112,7 @@ public final class SimNode {
     }
 
     /** The fabric plane of the process; null when none runs, or its disk failed it. */
-    public @Nullable FabricNode fabric() {
+    public @Nullable RecordReplica fabric() {
         return process == null ? null : process.fabric();
     }
 
@@ -240,11 +240,11 @@ public final class SimNode {
         later(100, () -> with(SimProcess::podsChanged));
     }
 
-    void knocked(Knock door) {
+    void knocked(IkeProbe door) {
         with(running -> running.knocked(door));
     }
 
-    void receive(Spot from, SimTraversal.Binding binding) {
+    void receive(UdpEndpoint from, SimTraversal.Binding binding) {
         with(running -> running.receive(from, binding));
     }
 

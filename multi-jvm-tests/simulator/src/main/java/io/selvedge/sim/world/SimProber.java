@@ -3,8 +3,8 @@
 package io.selvedge.sim.world;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.node.paths.Alertness;
 import io.selvedge.node.paths.FpingProber;
+import io.selvedge.node.paths.ProbeRate;
 import io.selvedge.node.paths.Prober;
 import java.util.HashSet;
 import java.util.Set;
@@ -29,7 +29,7 @@ final class SimProber implements Prober {
     private final IpAddress source;
     private final boolean direct;
     private final FpingProber.Listener listener;
-    private final Alertness alertness;
+    private final ProbeRate alertness;
     private final Runnable onAlert = this::begin;
     private final Set<IpAddress> answering = new HashSet<>();
     private SortedSet<IpAddress> watched = new TreeSet<>();
@@ -41,7 +41,7 @@ final class SimProber implements Prober {
             IpAddress source,
             boolean direct,
             FpingProber.Listener listener,
-            Alertness alertness,
+            ProbeRate alertness,
             long calmMillis) {
         this.calmMillis = calmMillis;
         this.node = node;

@@ -2,18 +2,18 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
-import io.selvedge.fabric.node.FabricInput;
-import io.selvedge.fabric.node.FabricNode;
-import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.core.NodeCore;
 import io.selvedge.node.core.NodeEffect;
 import io.selvedge.node.core.NodeInput;
-import io.selvedge.paths.Knock;
+import io.selvedge.paths.IkeProbe;
 import io.selvedge.plan.Plan;
-import io.selvedge.sim.net.Spot;
+import io.selvedge.replication.node.FabricInput;
+import io.selvedge.replication.node.RecordReplica;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.sim.net.UdpEndpoint;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -33,18 +33,18 @@ public final class SimProcess {
 
     private final SimNode node;
     private final NodeCore core;
-    private final FabricShell fabric;
-    private final MachineShell machine;
-    private final ServicesShell services;
+    private final SimReplicaDriver fabric;
+    private final SimHostDriver machine;
+    private final SimServiceDriver services;
     private long looks;
     private boolean hasAuthority;
 
     SimProcess(SimNode node, List<SignedRecord> enrolment) {
         this.node = node;
         this.core = new NodeCore(node.world().code().planner(node), INTERVAL, BACKOFF);
-        this.fabric = new FabricShell(node, enrolment, this::happened);
-        this.machine = new MachineShell(node, this::happened);
-        this.services = new ServicesShell(node, this::happened);
+        this.fabric = new SimReplicaDriver(node, enrolment, this::happened);
+        this.machine = new SimHostDriver(node, this::happened);
+        this.services = new SimServiceDriver(node, this::happened);
     }
 
     void start() {
@@ -54,7 +54,7 @@ public final class SimProcess {
     }
 
     /** The fabric plane; null while it starts again, because its disk failed it. */
-    @Nullable FabricNode fabric() {
+    @Nullable RecordReplica fabric() {
         return fabric.fabric();
     }
 
@@ -95,11 +95,11 @@ public final class SimProcess {
         services.podsChanged();
     }
 
-    void knocked(Knock door) {
+    void knocked(IkeProbe door) {
         machine.knocked(door);
     }
 
-    void receive(Spot from, SimTraversal.Binding binding) {
+    void receive(UdpEndpoint from, SimTraversal.Binding binding) {
         machine.bound(from, binding);
     }
 

@@ -4,10 +4,10 @@ package io.selvedge.sim.world;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.paths.Traversal;
-import io.selvedge.paths.Errands;
-import io.selvedge.paths.Reflection;
+import io.selvedge.paths.NatTraversalActions;
+import io.selvedge.paths.StunResult;
 import io.selvedge.plan.IpsecResource;
-import io.selvedge.sim.net.Spot;
+import io.selvedge.sim.net.UdpEndpoint;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -18,11 +18,11 @@ final class SimTraversal implements Traversal {
     private static final int BYTES = 60;
 
     private final SimNode node;
-    private Consumer<Reflection> reflected = _ -> {};
+    private Consumer<StunResult> reflected = _ -> {};
     private Set<IpAddress> askers = Set.of();
 
     /** A question, or with what was seen its answer. */
-    record Binding(@Nullable Spot seen) {}
+    record Binding(@Nullable UdpEndpoint seen) {}
 
     private record Keepalive() {}
 
@@ -30,38 +30,38 @@ final class SimTraversal implements Traversal {
         this.node = node;
     }
 
-    SimTraversal telling(Consumer<Reflection> told) {
+    SimTraversal telling(Consumer<StunResult> told) {
         reflected = told;
         return this;
     }
 
     @Override
-    public void keep(Errands errands) {
+    public void keep(NatTraversalActions errands) {
         askers = errands.askers().keySet();
         errands.punches()
                 .forEach(to ->
                         send(
                                 IpsecResource.Connection.NAT_PORT,
-                                new Spot(to.address(), to.port()),
+                                new UdpEndpoint(to.address(), to.port()),
                                 new Keepalive()));
         errands.reflectors()
                 .forEach(to ->
                         send(
                                 IpsecResource.Connection.NAT_PORT,
-                                new Spot(to, STUN_PORT),
+                                new UdpEndpoint(to, STUN_PORT),
                                 new Binding(null)));
     }
 
-    void receive(Spot from, Binding binding) {
+    void receive(UdpEndpoint from, Binding binding) {
         var seen = binding.seen();
         if (seen != null) {
-            reflected.accept(new Reflection(from.address(), seen.address(), seen.port()));
+            reflected.accept(new StunResult(from.address(), seen.address(), seen.port()));
         } else if (askers.contains(from.address())) {
             send(STUN_PORT, from, new Binding(from));
         }
     }
 
-    private void send(int port, Spot to, Object what) {
+    private void send(int port, UdpEndpoint to, Object what) {
         node.world().underlay().send(node.number(), port, to, BYTES, what);
     }
 }

@@ -138,11 +138,11 @@ public final class Workloads {
                                             ? ServiceSpec.Condition.READY
                                             : ServiceSpec.Condition.UNREADY)
                             .hinted(
-                                    service == 2 ? List.of(Cloud.name(node)) : List.of(),
+                                    service == 2 ? List.of(SimAuthority.name(node)) : List.of(),
                                     List.of());
             if (address != null && world.cloud().wants(node)) {
                 pods.put(
-                        Cloud.name(node),
+                        SimAuthority.name(node),
                         new TreeSet<>(
                                 List.of(
                                         new ServiceSpec.Pod(

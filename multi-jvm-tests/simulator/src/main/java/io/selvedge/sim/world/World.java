@@ -2,18 +2,18 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
-import io.selvedge.fabric.gossip.SignedDatagram;
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.record.Verifier;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordKey;
-import io.selvedge.paths.Knock;
-import io.selvedge.plan.NodeDefaults;
+import io.selvedge.paths.IkeProbe;
+import io.selvedge.plan.HostConfig;
+import io.selvedge.replication.gossip.SignedDatagram;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.Verifier;
 import io.selvedge.sim.ike.IkePacket;
 import io.selvedge.sim.ike.OverlayPacket;
 import io.selvedge.sim.net.LinkFaults;
-import io.selvedge.sim.net.Spot;
 import io.selvedge.sim.net.Timeline;
+import io.selvedge.sim.net.UdpEndpoint;
 import io.selvedge.sim.net.Underlay;
 import io.selvedge.sim.scenario.Scenario;
 import io.selvedge.wire.GossipMessage;
@@ -30,8 +30,8 @@ import java.util.function.Supplier;
  * they share. All chance comes from the scenario's seed.
  */
 public final class World {
-    static final NodeDefaults DEFAULTS =
-            new NodeDefaults(
+    static final HostConfig DEFAULTS =
+            new HostConfig(
                     "ipsec0",
                     "ipsec1",
                     "selvedge0",
@@ -57,21 +57,21 @@ public final class World {
 
     private final IdentityHashMap<OverlayPacket, Integer> relayed = new IdentityHashMap<>();
     private final Scenario scenario;
-    private final Code code;
+    private final CodeUnderTest code;
     private final Timeline timeline = new Timeline();
     private final Underlay underlay;
     private final FakeSigner notary = new FakeSigner();
-    private final Trusted trusted;
+    private final SimTrustRoot trusted;
     private final List<SimNode> nodes = new ArrayList<>();
-    private final Cloud cloud;
+    private final SimAuthority cloud;
     private final Packets packets;
     private final Workloads workloads = new Workloads(this);
     private final Trace trace;
     private final SplittableRandom random;
     private LinkFaults links = LinkFaults.NONE;
-    private Witness witness = Witness.NOBODY;
+    private InvariantObserver witness = InvariantObserver.NOBODY;
 
-    public World(Scenario scenario, Code code, Trace trace) {
+    public World(Scenario scenario, CodeUnderTest code, Trace trace) {
         this.scenario = scenario;
         this.code = code;
         this.trace = trace;
@@ -88,8 +88,8 @@ public final class World {
             underlay.place(node, scenario.members().get(node).site());
         }
         underlay.receiver(this::arrive);
-        trusted = Trusted.by(notary);
-        cloud = new Cloud(scenario, underlay, notary, trusted);
+        trusted = SimTrustRoot.by(notary);
+        cloud = new SimAuthority(scenario, underlay, notary, trusted);
         for (int node = 0; node < size; node++) {
             nodes.add(new SimNode(this, node, notary.signer(node)));
         }
@@ -99,11 +99,11 @@ public final class World {
     }
 
     /** Lets somebody watch. */
-    public void witness(Witness wanted) {
+    public void witness(InvariantObserver wanted) {
         witness = wanted;
     }
 
-    Witness witness() {
+    InvariantObserver witness() {
         return witness;
     }
 
@@ -132,7 +132,7 @@ public final class World {
         return trusted.authority().key();
     }
 
-    Code code() {
+    CodeUnderTest code() {
         return code;
     }
 
@@ -140,7 +140,7 @@ public final class World {
         return code.trustsAnySignature() ? (_, _, _) -> true : notary;
     }
 
-    public Cloud cloud() {
+    public SimAuthority cloud() {
         return cloud;
     }
 
@@ -195,7 +195,7 @@ public final class World {
             case Packets.Stopped(var why) ->
                     trace(node, () -> "drops a packet to " + packet.destination() + ": " + why);
             case Packets.InClear _ ->
-                    throw new Broken(
+                    throw new InvariantViolation(
                             "fail closed",
                             "node %d sends a packet to %s in clear"
                                     .formatted(node, packet.destination()));
@@ -220,7 +220,7 @@ public final class World {
         underlay.multicast(node, LAN_PORT, announcement.size() + 28, announcement);
     }
 
-    private void arrive(int number, int port, Spot from, Object what, boolean corrupt) {
+    private void arrive(int number, int port, UdpEndpoint from, Object what, boolean corrupt) {
         var node = nodes.get(number);
         if (!node.machine().isOn()) {
             return;
@@ -231,7 +231,7 @@ public final class World {
             case SimTraversal.Binding binding -> node.receive(from, binding);
             case IkePacket.Esp esp -> receive(node, port, from, esp, corrupt);
             case IkePacket.Knocking(var answer) when answer ->
-                    node.knocked(new Knock(from.address(), from.port()));
+                    node.knocked(new IkeProbe(from.address(), from.port()));
             case IkePacket packet -> {
                 var daemon = node.machine().daemon(port);
                 if (daemon != null && !corrupt) {
@@ -243,7 +243,8 @@ public final class World {
     }
 
     /** A bit may flip inside a tunnel too, in the memory of a machine. */
-    private void receive(SimNode node, int port, Spot from, IkePacket.Esp esp, boolean corrupt) {
+    private void receive(
+            SimNode node, int port, UdpEndpoint from, IkePacket.Esp esp, boolean corrupt) {
         var daemon = node.machine().daemon(port);
         var packet = daemon == null ? null : daemon.receive(from, esp);
         if (packet == null) {

@@ -5,12 +5,12 @@ package io.selvedge.sim.check;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.sim.net.LinkFaults;
-import io.selvedge.sim.scenario.Act;
 import io.selvedge.sim.scenario.Member;
 import io.selvedge.sim.scenario.Scenario;
-import io.selvedge.sim.scenario.SitePlace;
-import io.selvedge.sim.world.Code;
-import io.selvedge.sim.world.Director;
+import io.selvedge.sim.scenario.ScenarioEvent;
+import io.selvedge.sim.scenario.SiteSpec;
+import io.selvedge.sim.world.CodeUnderTest;
+import io.selvedge.sim.world.ScenarioRunner;
 import io.selvedge.sim.world.Trace;
 import io.selvedge.sim.world.Verdict;
 import io.selvedge.sim.world.World;
@@ -30,15 +30,15 @@ class RollSimulation {
     private static final long PING_MILLIS = 50;
     private static final long AWAY_MILLIS = 3_000;
 
-    private final World world = new World(scenario(), Code.SHIPPED, new Trace(0));
-    private final Passage passage = new Passage(world);
+    private final World world = new World(scenario(), CodeUnderTest.SHIPPED, new Trace(0));
+    private final PacketInvariants passage = new PacketInvariants(world);
     private long now = BEGIN;
     private int pings;
 
     @Test
     void noPingIsLost() {
         long began = System.nanoTime();
-        new Director(world).begin();
+        new ScenarioRunner(world).begin();
         runUntil(now);
         for (int node = EDGES; node >= 0; node--) {
 
@@ -77,12 +77,12 @@ class RollSimulation {
 
     /** Sites of two behind NAT, so that a Community has direct paths and relayed ones. */
     private static Scenario scenario() {
-        var sites = new ArrayList<>(List.of(new SitePlace(0, false)));
+        var sites = new ArrayList<>(List.of(new SiteSpec(0, false)));
         var members = new ArrayList<>(List.of(new Member(0, true, 0)));
         var communities = new ArrayList<SortedSet<Integer>>();
         for (int edge = 0; edge < EDGES; edge++) {
             if (edge % 2 == 0) {
-                sites.add(new SitePlace(60_000, true));
+                sites.add(new SiteSpec(60_000, true));
             }
             if (edge % OF_A_COMMUNITY == 0) {
                 communities.add(new TreeSet<>());
@@ -90,13 +90,13 @@ class RollSimulation {
             communities.getLast().add(members.size());
             members.add(new Member(sites.size() - 1, false, 100L * edge));
         }
-        var acts = new ArrayList<Act>();
+        var acts = new ArrayList<ScenarioEvent>();
         for (int node = 0; node <= EDGES; node++) {
             long turn = BEGIN + 2 * AWAY_MILLIS * (EDGES - node);
             acts.addAll(
                     List.of(
-                            new Act.Crash(turn, node, 1, false),
-                            new Act.Start(turn + AWAY_MILLIS, node)));
+                            new ScenarioEvent.Crash(turn, node, 1, false),
+                            new ScenarioEvent.Start(turn + AWAY_MILLIS, node)));
         }
         return new Scenario(1, sites, members, communities, LinkFaults.NONE, acts, 0, 0);
     }

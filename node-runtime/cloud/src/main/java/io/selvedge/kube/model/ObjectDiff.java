@@ -4,8 +4,8 @@ package io.selvedge.kube.model;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.selvedge.fabric.record.Sha256;
 import io.selvedge.model.Bytes;
+import io.selvedge.replication.record.Sha256;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;

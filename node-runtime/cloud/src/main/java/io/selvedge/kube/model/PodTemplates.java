@@ -40,7 +40,7 @@ final class PodTemplates {
     private PodTemplates() {}
 
     /** That of edges or cloud agents, which join by the token that their kubelet gives them. */
-    static ObjectNode withToken(String component, Workloads workloads, Welcome welcome) {
+    static ObjectNode withToken(String component, Workloads workloads, JoinConfig welcome) {
         var pod = under(welcome, agent(component, workloads));
         var roles =
                 pod.withObject(AFFINITY)
@@ -75,7 +75,7 @@ final class PodTemplates {
     /**
      * That of one edge. Unless it has yet to join, it names nothing that an API would have to give.
      */
-    static ObjectNode ofBareEdge(NodeFacts node, Workloads workloads, Welcome welcome) {
+    static ObjectNode ofBareEdge(NodeFacts node, Workloads workloads, JoinConfig welcome) {
         var pod = under(welcome, agent(EDGE, workloads));
         pod.withObject("/metadata/labels").put(PLACEMENT, "Pods");
         pod.withObject("/spec").put("nodeName", node.name()).remove("affinity");
@@ -150,7 +150,7 @@ final class PodTemplates {
     }
 
     /** So that a host with the keys of another fabric says so. */
-    private static ObjectNode under(Welcome welcome, ObjectNode pod) {
+    private static ObjectNode under(JoinConfig welcome, ObjectNode pod) {
         pod.withArray(CONTAINER + "/env")
                 .addObject()
                 .put("name", "SELVEDGE_ROOT")

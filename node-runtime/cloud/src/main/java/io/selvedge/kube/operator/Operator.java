@@ -2,15 +2,15 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.operator;
 
-import io.selvedge.kube.model.AgentRoll;
+import io.selvedge.kube.model.AgentRollingUpdate;
 import io.selvedge.kube.model.ClusterFacts;
 import io.selvedge.kube.model.ClusterFacts.NodeFacts;
+import io.selvedge.kube.model.JoinConfig;
 import io.selvedge.kube.model.LiveObjects;
-import io.selvedge.kube.model.OperatorRound;
-import io.selvedge.kube.model.Welcome;
+import io.selvedge.kube.model.OperatorPlan;
 import io.selvedge.kube.resource.ResourceLoop;
-import io.selvedge.kube.source.ApiAccess;
-import io.selvedge.kube.status.AskedNodes;
+import io.selvedge.kube.status.NodePollResult;
+import io.selvedge.kube.watch.ApiAccess;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.NodeGrant;
 import java.io.IOException;
@@ -39,10 +39,10 @@ public record Operator(ClusterObjects objects, Host host) implements ResourceLoo
         /**
          * With invitations for those of these edges that need one; the same ones while they stand.
          */
-        Welcome welcome(List<String> edges) throws IOException;
+        JoinConfig welcome(List<String> edges) throws IOException;
 
         /** Asks all nodes over the fabric, and waits for them. */
-        Map<String, AskedNodes.Told> ask();
+        Map<String, NodePollResult.Told> ask();
 
         /** Hears why objects are not as wanted, or null. */
         void trouble(@Nullable String why);
@@ -65,10 +65,10 @@ public record Operator(ClusterObjects objects, Host host) implements ResourceLoo
     }
 
     @Override
-    public OperatorRound round(ClusterFacts facts, LiveObjects live) throws IOException {
+    public OperatorPlan round(ClusterFacts facts, LiveObjects live) throws IOException {
         var welcome = host.welcome(facts.bareEdges().stream().map(NodeFacts::name).toList());
-        var asked = new ArrayList<Map<String, AskedNodes.Told>>(1);
-        return OperatorRound.of(
+        var asked = new ArrayList<Map<String, NodePollResult.Told>>(1);
+        return OperatorPlan.of(
                 facts,
                 welcome,
                 live,
@@ -90,20 +90,21 @@ public record Operator(ClusterObjects objects, Host host) implements ResourceLoo
      * Some edge of a large fabric is always off: a connector has to carry to most, and to all that
      * answer.
      */
-    static AgentRoll.Word word(String node, boolean connector, Map<String, AskedNodes.Told> all) {
+    static AgentRollingUpdate.Word word(
+            String node, boolean connector, Map<String, NodePollResult.Told> all) {
         var told = all.get(node);
         if (told == null || !told.answers()) {
-            return AgentRoll.Word.NONE;
+            return AgentRollingUpdate.Word.NONE;
         }
         if (!told.current()
                 || (told.carrying() == 0 && all.size() > 1)
                 || told.silent().stream()
                         .map(all::get)
                         .anyMatch(peer -> peer != null && peer.answers())) {
-            return AgentRoll.Word.AILS;
+            return AgentRollingUpdate.Word.AILS;
         }
         return told.silent().isEmpty() || (connector && 2 * told.carrying() >= all.size())
-                ? AgentRoll.Word.CARRIES
-                : AgentRoll.Word.CARRIES_TO_LIVING;
+                ? AgentRollingUpdate.Word.CARRIES
+                : AgentRollingUpdate.Word.CARRIES_TO_LIVING;
     }
 }

@@ -6,8 +6,8 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.selvedge.kube.model.ApiWrite;
 import io.selvedge.kube.model.ClusterFacts;
 import io.selvedge.kube.model.LiveObjects;
-import io.selvedge.kube.model.OperatorRound;
-import io.selvedge.kube.source.ApiAccess;
+import io.selvedge.kube.model.OperatorPlan;
+import io.selvedge.kube.watch.ApiAccess;
 import io.selvedge.model.Backoff;
 import java.io.IOException;
 import java.time.Duration;
@@ -45,7 +45,7 @@ public final class ResourceLoop implements Runnable {
 
         boolean isOnDuty();
 
-        OperatorRound round(ClusterFacts facts, LiveObjects live) throws IOException;
+        OperatorPlan round(ClusterFacts facts, LiveObjects live) throws IOException;
 
         /** Hears why objects are not as wanted, or null. */
         void trouble(@Nullable String why);

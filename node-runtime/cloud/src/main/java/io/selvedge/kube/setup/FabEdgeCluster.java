@@ -8,11 +8,11 @@ import io.selvedge.actors.intent.Declaration;
 import io.selvedge.actors.intent.Declared;
 import io.selvedge.actors.intent.Declared.Rejection;
 import io.selvedge.actors.intent.IntentAssembly;
-import io.selvedge.actors.intent.IntentReading;
+import io.selvedge.actors.intent.IntentResult;
 import io.selvedge.actors.intent.LastGood;
 import io.selvedge.kube.model.AgentPod;
-import io.selvedge.kube.model.GiveBackPod;
-import io.selvedge.kube.source.IntentKind;
+import io.selvedge.kube.model.FabEdgeRollbackPod;
+import io.selvedge.kube.watch.IntentKind;
 import io.selvedge.manifests.HostResolver;
 import io.selvedge.manifests.ManifestReader;
 import io.selvedge.manifests.NodeManifest;
@@ -107,7 +107,7 @@ public record FabEdgeCluster(ClusterClient cluster, String namespace) {
      */
     public void giveBack(String node) throws IOException {
         requirePrepared();
-        var pod = GiveBackPod.on(node, fabric().at("/spec/workloads"));
+        var pod = FabEdgeRollbackPod.on(node, fabric().at("/spec/workloads"));
         if (!cluster.send("GET", NODES + node, null)
                 .at("/metadata/annotations")
                 .has(NodeManifest.MIGRATION)) {
@@ -196,7 +196,7 @@ public record FabEdgeCluster(ClusterClient cluster, String namespace) {
                         new Declared.Whole(declarations, rejections),
                         LastGood.NOTHING.with(hosts));
         var errors = reading.errors().stream().map(Object::toString).toList();
-        if (reading instanceof IntentReading.Loaded loaded) {
+        if (reading instanceof IntentResult.Loaded loaded) {
             notes.addAll(errors);
             return loaded.intent();
         }

@@ -3,7 +3,7 @@
 package io.selvedge.kube.setup;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.selvedge.kube.source.IntentKind;
+import io.selvedge.kube.watch.IntentKind;
 import io.selvedge.manifests.NodeManifest;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -7,9 +7,9 @@ import io.selvedge.actors.intent.Declaration.OfEndpoints;
 import io.selvedge.actors.intent.Declaration.OfService;
 import io.selvedge.actors.intent.Declared;
 import io.selvedge.actors.intent.Declared.Rejection;
-import io.selvedge.actors.intent.IntentReading;
+import io.selvedge.actors.intent.IntentResult;
 import io.selvedge.actors.intent.ManifestError;
-import io.selvedge.kube.source.IntentKind;
+import io.selvedge.kube.watch.IntentKind;
 import io.selvedge.model.Intent;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -43,22 +43,22 @@ record ClusterIntent(
         errors = List.copyOf(errors);
     }
 
-    static ClusterIntent of(Declared.Whole declared, IntentReading reading) {
+    static ClusterIntent of(Declared.Whole declared, IntentResult reading) {
         var declarations =
                 declared.declarations().stream()
                         .filter(each -> !(each instanceof OfService || each instanceof OfEndpoints))
                         .collect(Collectors.toUnmodifiableSet());
         var rejections = Set.copyOf(declared.rejections());
         return switch (reading) {
-            case IntentReading.Loaded(var intent, var errors, _) ->
+            case IntentResult.Loaded(var intent, var errors, _) ->
                     new ClusterIntent(
                             declarations,
                             rejections,
                             errors,
                             new Intent(intent.fabric(), intent.nodes(), intent.communities()));
-            case IntentReading.Refused(var errors) ->
+            case IntentResult.Refused(var errors) ->
                     new ClusterIntent(declarations, rejections, errors, null);
-            case IntentReading.Unreadable _ ->
+            case IntentResult.Unreadable _ ->
                     new ClusterIntent(declarations, rejections, List.of(), null);
         };
     }
@@ -91,7 +91,7 @@ record ClusterIntent(
     }
 
     /** Whether it was made with what the object says now, and not with what it said before. */
-    boolean heeds(ShownObject object) {
+    boolean heeds(ObservedObject object) {
         return declarations.containsAll(object.declared().declarations())
                 && rejections.containsAll(object.declared().rejections());
     }

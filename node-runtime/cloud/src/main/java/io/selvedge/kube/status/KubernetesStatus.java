@@ -5,10 +5,10 @@ package io.selvedge.kube.status;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.selvedge.actors.intent.Declared;
-import io.selvedge.actors.intent.IntentReading;
-import io.selvedge.kube.source.ApiAccess;
-import io.selvedge.kube.source.IntentKind;
-import io.selvedge.kube.source.ObjectListener;
+import io.selvedge.actors.intent.IntentResult;
+import io.selvedge.kube.watch.ApiAccess;
+import io.selvedge.kube.watch.IntentKind;
+import io.selvedge.kube.watch.ObjectListener;
 import io.selvedge.model.Backoff;
 import io.selvedge.node.status.SteadyClock;
 import java.io.IOException;
@@ -61,8 +61,8 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
 
     private final ApiAccess access;
     private final Nodes nodes;
-    private final Map<String, ShownObject> objects = new ConcurrentHashMap<>();
-    private final DueStatus due = new DueStatus();
+    private final Map<String, ObservedObject> objects = new ConcurrentHashMap<>();
+    private final StatusDebouncer due = new StatusDebouncer();
     private final Semaphore news = new Semaphore(0);
     private final Thread thread;
     private volatile @Nullable ClusterIntent wanted;
@@ -102,7 +102,7 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
     @Override
     public void saw(IntentKind kind, GenericKubernetesResource object, Declared.Whole declared) {
         if (KINDS.contains(kind)) {
-            var now = ShownObject.of(kind, object, declared);
+            var now = ObservedObject.of(kind, object, declared);
             var before = objects.put(now.place(), now);
             if (!now.equals(before)) {
                 news.release();
@@ -116,7 +116,7 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
     }
 
     /** Hears what was read of the cluster's objects, and what came of it. */
-    public void wants(Declared.Whole declared, IntentReading reading) {
+    public void wants(Declared.Whole declared, IntentResult reading) {
         var now = ClusterIntent.of(declared, reading);
         if (!now.equals(wanted)) {
             wanted = now;
@@ -196,9 +196,9 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
             return now().plus(calm.max());
         }
         var answer = nodes.inquiry().apply(List.of("checks"));
-        var asked = answer == null ? null : AskedNodes.parse(answer).orElse(null);
+        var asked = answer == null ? null : NodePollResult.parse(answer).orElse(null);
         var shown = Map.copyOf(objects);
-        var assessment = new Assessment(intent.refused(refused), shown.keySet(), asked);
+        var assessment = new StatusCalculator(intent.refused(refused), shown.keySet(), asked);
         var found = due.of(shown.values(), assessment::of, now(), date());
         if (!found.changes().isEmpty()) {
             write(found.changes());

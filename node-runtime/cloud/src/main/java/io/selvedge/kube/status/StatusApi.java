@@ -9,8 +9,8 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
-import io.selvedge.kube.source.ApiAccess;
-import io.selvedge.kube.status.Finding.Truth;
+import io.selvedge.kube.status.StatusCondition.Truth;
+import io.selvedge.kube.watch.ApiAccess;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -38,7 +38,7 @@ final class StatusApi implements AutoCloseable {
     }
 
     /** Gives the object its status. */
-    void write(ShownObject object) {
+    void write(ObservedObject object) {
         var applied = new GenericKubernetesResource();
         applied.setApiVersion(object.kind().apiVersion());
         applied.setKind(object.kind().title());
@@ -52,7 +52,7 @@ final class StatusApi implements AutoCloseable {
     }
 
     /** The same again is the same Event, and later. */
-    void tell(ShownObject object, Finding finding, Instant date) {
+    void tell(ObservedObject object, StatusCondition finding, Instant date) {
         var identity = object.uid() + finding.reason() + finding.message();
         var time = date.toString();
         var event =

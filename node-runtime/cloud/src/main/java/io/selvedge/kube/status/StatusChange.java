@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.status;
 
-import io.selvedge.kube.status.Finding.Truth;
-import io.selvedge.kube.status.ShownObject.Stated;
+import io.selvedge.kube.status.ObservedObject.Stated;
+import io.selvedge.kube.status.StatusCondition.Truth;
 import java.util.List;
 
 /** An object as it is, and as it is to be: with another status. */
-record StatusChange(ShownObject before, ShownObject next) {
+record StatusChange(ObservedObject before, ObservedObject next) {
     /** What people should hear of: all that turned, and each refusal. */
     List<Stated> news() {
         return next.said().entrySet().stream()
@@ -16,9 +16,9 @@ record StatusChange(ShownObject before, ShownObject next) {
                 .toList();
     }
 
-    private boolean isNews(Respect respect, Stated now) {
+    private boolean isNews(ConditionType respect, Stated now) {
         var former = before.said().get(respect);
-        boolean refused = respect == Respect.ACCEPTED && now.finding().truth() == Truth.FALSE;
+        boolean refused = respect == ConditionType.ACCEPTED && now.finding().truth() == Truth.FALSE;
         return former == null
                 ? refused
                 : former.finding().truth() != now.finding().truth()

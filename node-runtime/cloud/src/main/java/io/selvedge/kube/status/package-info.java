@@ -3,8 +3,8 @@
 /**
  * What the objects of a Kubernetes cluster say of the fabric, as conditions and Events. {@link
  * io.selvedge.kube.status.KubernetesStatus} is the way in. What is true of an object is told by
- * {@link io.selvedge.kube.status.Assessment}, and when that is to be written by {@link
- * io.selvedge.kube.status.DueStatus}, both without a connection or a clock.
+ * {@link io.selvedge.kube.status.StatusCalculator}, and when that is to be written by {@link
+ * io.selvedge.kube.status.StatusDebouncer}, both without a connection or a clock.
  */
 @NullMarked
 package io.selvedge.kube.status;

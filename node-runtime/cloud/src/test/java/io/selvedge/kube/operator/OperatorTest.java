@@ -4,8 +4,8 @@ package io.selvedge.kube.operator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.kube.model.AgentRoll;
-import io.selvedge.kube.status.AskedNodes;
+import io.selvedge.kube.model.AgentRollingUpdate;
+import io.selvedge.kube.status.NodePollResult;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,24 +24,25 @@ class OperatorTest {
         "true, 2, on, AILS",
         "true, 1, off gone, CARRIES_TO_LIVING"
     })
-    void byItsPeers(boolean connector, int carrying, String silent, AgentRoll.Word expected) {
-        var off = new AskedNodes.Told(false, false, 0, Set.of(), true);
+    void byItsPeers(
+            boolean connector, int carrying, String silent, AgentRollingUpdate.Word expected) {
+        var off = new NodePollResult.Told(false, false, 0, Set.of(), true);
         var all =
                 Map.of(
                         "it",
-                        new AskedNodes.Told(
+                        new NodePollResult.Told(
                                 true,
                                 true,
                                 carrying,
                                 silent.isEmpty() ? Set.of() : Set.of(silent.split(" ")),
                                 true),
                         "on",
-                        new AskedNodes.Told(true, true, 1, Set.of(), true),
+                        new NodePollResult.Told(true, true, 1, Set.of(), true),
                         "off",
                         off,
                         "gone",
                         off);
         assertThat(Operator.word("it", connector, all)).isEqualTo(expected);
-        assertThat(Operator.word("off", connector, all)).isEqualTo(AgentRoll.Word.NONE);
+        assertThat(Operator.word("off", connector, all)).isEqualTo(AgentRollingUpdate.Word.NONE);
     }
 }

@@ -6,10 +6,10 @@ import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.selvedge.actors.intent.Declared;
 import io.selvedge.actors.intent.IntentAssembly;
-import io.selvedge.actors.intent.IntentReading;
+import io.selvedge.actors.intent.IntentResult;
 import io.selvedge.actors.intent.LastGood;
-import io.selvedge.kube.source.IntentKind;
-import io.selvedge.kube.status.AskedNodes.Told;
+import io.selvedge.kube.status.NodePollResult.Told;
+import io.selvedge.kube.watch.IntentKind;
 import io.selvedge.manifests.IntentTexts;
 import io.selvedge.manifests.ManifestReader;
 import java.util.HashMap;
@@ -93,7 +93,7 @@ final class ToldFabric {
                 objects.values().stream().flatMap(each -> each.rejections().stream()).toList());
     }
 
-    IntentReading reading() {
+    IntentResult reading() {
         return IntentAssembly.assemble("kubernetes", declared(), LastGood.NOTHING);
     }
 
@@ -101,20 +101,20 @@ final class ToldFabric {
         return ClusterIntent.of(declared(), reading());
     }
 
-    Assessment assessment() {
-        return new Assessment(
+    StatusCalculator assessment() {
+        return new StatusCalculator(
                 wanted(),
                 objects.keySet(),
-                new AskedNodes(nodes, new HashMap<>(Map.of("line-1", believed))));
+                new NodePollResult(nodes, new HashMap<>(Map.of("line-1", believed))));
     }
 
     /** What is found of an object, by its place. */
-    SortedMap<Respect, Finding> find(String place) {
+    SortedMap<ConditionType, StatusCondition> find(String place) {
         return assessment().of(object(place, Map.of()));
     }
 
-    Finding carries(String place) {
-        var finding = find(place).get(Respect.CARRIES);
+    StatusCondition carries(String place) {
+        var finding = find(place).get(ConditionType.CARRIES);
         if (finding == null) {
             throw new AssertionError("nothing is found of " + place);
         }
@@ -126,7 +126,7 @@ final class ToldFabric {
      *
      * @param status null for none
      */
-    ShownObject object(String place, @Nullable Map<String, Object> status) {
+    ObservedObject object(String place, @Nullable Map<String, Object> status) {
         var plural = place.substring(0, place.indexOf('/'));
         var kind =
                 Stream.of(IntentKind.values())
@@ -145,6 +145,6 @@ final class ToldFabric {
             fields.put("status", status);
         }
         object.setAdditionalProperties(fields);
-        return ShownObject.of(kind, object, declaredBy(place));
+        return ObservedObject.of(kind, object, declaredBy(place));
     }
 }

@@ -4,7 +4,7 @@ package io.selvedge.driver.cni;
 
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.file.BoundedFile;
-import io.selvedge.plan.NodeDefaults;
+import io.selvedge.plan.HostConfig;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -60,7 +60,7 @@ record StickyIpam(@Nullable Path folder, Path ipamDir) {
     private String script() throws IOException {
         try (var in = Objects.requireNonNull(StickyIpam.class.getResourceAsStream(NAME))) {
             var memory =
-                    ipamDir.resolve(NodeDefaults.NETWORK + ".former").toAbsolutePath().toString();
+                    ipamDir.resolve(HostConfig.NETWORK + ".former").toAbsolutePath().toString();
             return new String(in.readAllBytes(), StandardCharsets.UTF_8)
                     .replace("MEMORY", memory.replace("'", "'\\''"));
         }

@@ -7,7 +7,7 @@ import io.selvedge.driver.Commands;
 import io.selvedge.file.BoundedFile;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.NodeDefaults;
+import io.selvedge.plan.HostConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -103,7 +103,7 @@ public record FabEdgeHost(Commands host, Path confDir, Path ipamDir, Path kept) 
             said("ipset", "destroy", line.split(" ", -1)[1]); // One that a chain needs stays.
         }
         said("ip", "link", "del", "dev", "fabedge-dummy0");
-        moveLeases(NETWORK, NodeDefaults.NETWORK);
+        moveLeases(NETWORK, HostConfig.NETWORK);
         AtomicFile.delete(confDir.resolve(CONFLIST));
     }
 
@@ -120,7 +120,7 @@ public record FabEdgeHost(Commands host, Path confDir, Path ipamDir, Path kept) 
         for (var family : FAMILIES) {
             routes(family, "replace");
         }
-        moveLeases(NodeDefaults.NETWORK, NETWORK);
+        moveLeases(HostConfig.NETWORK, NETWORK);
         AtomicFile.write(confDir.resolve(CONFLIST), read(CONFLIST));
         AtomicFile.delete(kept.resolve(CONFLIST));
     }

@@ -5,8 +5,8 @@ package io.selvedge.driver.ip;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.Diff;
+import io.selvedge.plan.HostConfig;
 import io.selvedge.plan.IpResource;
-import io.selvedge.plan.NodeDefaults;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HexFormat;
@@ -73,7 +73,7 @@ record IpBatch(
         return diff.add().stream()
                 .anyMatch(each ->
                         each.resource() instanceof IpResource.RuleToTable rule
-                                && rule.table() == NodeDefaults.EDGE_TABLE);
+                                && rule.table() == HostConfig.EDGE_TABLE);
     }
 
     private static int rank(IpResource resource) {
@@ -234,7 +234,7 @@ record IpBatch(
                         route.device(),
                         route.source(),
                         PROTOCOL,
-                        NodeDefaults.PATH_TABLE,
+                        HostConfig.PATH_TABLE,
                         route.mtu() == 0 ? "" : " mtu " + route.mtu());
     }
 
@@ -244,7 +244,7 @@ record IpBatch(
                 hop == null
                         ? "unreachable " + route.to()
                         : route.to() + " " + hop.words() + " onlink";
-        return way + " proto " + PROTOCOL + " table " + NodeDefaults.EDGE_TABLE;
+        return way + " proto " + PROTOCOL + " table " + HostConfig.EDGE_TABLE;
     }
 
     private static String uplinkRoute(IpResource.UplinkRoute route) {
@@ -253,7 +253,7 @@ record IpBatch(
                         route.to(),
                         route.by().words(),
                         route.by().router() == null ? "" : " onlink",
-                        NodeDefaults.UPLINK_METRIC,
+                        HostConfig.UPLINK_METRIC,
                         PROTOCOL,
                         route.table());
     }
@@ -273,7 +273,7 @@ record IpBatch(
                         route.device(),
                         route.source(),
                         PROTOCOL,
-                        NodeDefaults.PROBE_TABLE);
+                        HostConfig.PROBE_TABLE);
     }
 
     private static String probes(IpAddress from) {

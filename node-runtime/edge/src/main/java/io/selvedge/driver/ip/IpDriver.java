@@ -6,8 +6,8 @@ import io.selvedge.driver.Commands;
 import io.selvedge.driver.Driver;
 import io.selvedge.model.Cidr;
 import io.selvedge.plan.Diff;
+import io.selvedge.plan.HostConfig;
 import io.selvedge.plan.IpResource;
-import io.selvedge.plan.NodeDefaults;
 import io.selvedge.plan.Planned;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -77,7 +77,7 @@ public final class IpDriver implements Driver<IpResource> {
     public static List<String> settingsOf(String device) {
         return Stream.concat(
                         Forwarding.settings(device).keySet().stream(),
-                        Impairments.settings(device).stream())
+                        DeviceFaults.settings(device).stream())
                 .toList();
     }
 
@@ -95,7 +95,7 @@ public final class IpDriver implements Driver<IpResource> {
         observed = links;
         bridges = IpListing.podBridges(links).toList();
         for (var bridge : bridges) {
-            if (new LoosePods(commands).of(bridge, links).isEmpty()) {
+            if (new DetachedVeths(commands).of(bridge, links).isEmpty()) {
                 found.add(bridge);
             }
         }
@@ -156,12 +156,12 @@ public final class IpDriver implements Driver<IpResource> {
                     String.join("\n", early) + "\n",
                     List.of("ip", "-force", "-batch", "-"));
         }
-        write(Impairments.v6Enabled(diff));
+        write(DeviceFaults.v6Enabled(diff));
         batch(batch.first());
         probe(diff);
         for (var planned : diff.add()) {
             if (planned.resource() instanceof IpResource.PodBridge pods) {
-                new LoosePods(commands).plugIn(pods, links);
+                new DetachedVeths(commands).plugIn(pods, links);
             }
         }
         rules(batch.rules4(), diff, false);
@@ -207,7 +207,7 @@ public final class IpDriver implements Driver<IpResource> {
 
     private List<String> ofLinks(List<Map<String, Object>> links) {
         return forwarders.stream()
-                .flatMap(each -> Impairments.ofLinks(links, each).stream())
+                .flatMap(each -> DeviceFaults.ofLinks(links, each).stream())
                 .toList();
     }
 
@@ -215,10 +215,10 @@ public final class IpDriver implements Driver<IpResource> {
         return commands.run(LOOK, "ip", "-j", "-d", "-batch", "-").lines().toList();
     }
 
-    private Impairments impairments(
+    private DeviceFaults impairments(
             List<Map<String, Object>> links, List<String> seen, Map<String, String> values)
             throws IOException {
-        return new Impairments(
+        return new DeviceFaults(
                 links, IpListing.objects(seen.get(3)), values, sysctls.contains(FORWARDING_V6));
     }
 
@@ -239,17 +239,17 @@ public final class IpDriver implements Driver<IpResource> {
         }
         if (!others.isEmpty()) {
             return "somebody else's route takes packets of pods away: 'ip route del %s table %d' removes it"
-                    .formatted(others.getFirst(), NodeDefaults.PATH_TABLE);
+                    .formatted(others.getFirst(), HostConfig.PATH_TABLE);
         }
         for (var pods : bridges) {
-            var astray = new LoosePods(commands).astray(pods, observed);
+            var astray = new DetachedVeths(commands).astray(pods, observed);
             if (astray != null) {
                 return astray;
             }
             for (boolean v6 : pods.podCidrs().stream().map(Cidr::isV6).distinct().toList()) {
                 var family = v6 ? "-6" : "-4";
                 var said =
-                        Diversions.first(
+                        ForeignRoutes.first(
                                 pods,
                                 list(family, "-d", "rule", "show"),
                                 list(family, "route", "show"),
@@ -264,7 +264,7 @@ public final class IpDriver implements Driver<IpResource> {
 
     /** Without any route there is no such table, which is an error to ip(8), and half an answer. */
     private List<String> intruders(String family) throws IOException {
-        var table = Integer.toString(NodeDefaults.PATH_TABLE);
+        var table = Integer.toString(HostConfig.PATH_TABLE);
         var command = List.of("ip", "-j", family, "route", "show", "table", table);
         var listed = commands.attempt(Map.of(), "", command);
         return listed.exit() == 0
@@ -301,7 +301,7 @@ public final class IpDriver implements Driver<IpResource> {
         if (!lines.isEmpty()
                 || changed.anyMatch(
                         each -> each instanceof IpResource.Precedence(var to) && to.isV6() == v6)) {
-            batch(new Jumps(list(family, "-d", "rule", "show"), v6).lines(), family);
+            batch(new GotoRules(list(family, "-d", "rule", "show"), v6).lines(), family);
         }
     }
 

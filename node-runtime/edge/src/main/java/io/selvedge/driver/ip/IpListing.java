@@ -5,8 +5,8 @@ package io.selvedge.driver.ip;
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.plan.HostConfig;
 import io.selvedge.plan.IpResource;
-import io.selvedge.plan.NodeDefaults;
 import io.selvedge.plan.Uplink;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
 /** Reads what {@code ip -j} prints, and keeps what is ours. */
 final class IpListing {
     private static final Path IPV6 = Path.of("/proc/sys/net/ipv6");
-    private static final String PATHS = "" + NodeDefaults.PATH_TABLE;
+    private static final String PATHS = "" + HostConfig.PATH_TABLE;
     private static final String OWNER = "" + IpBatch.PROTOCOL;
-    private static final String PROBES = "" + NodeDefaults.PROBE_TABLE;
+    private static final String PROBES = "" + HostConfig.PROBE_TABLE;
 
     private IpListing() {}
 
@@ -211,7 +211,7 @@ final class IpListing {
     /** From the same. One that has lost its source counts as one to nowhere, and so is replaced. */
     static Stream<IpResource> edgeRoutes(List<Map<String, Object>> routes) {
         return routes.stream()
-                .filter(route -> text(route, "table").equals("" + NodeDefaults.EDGE_TABLE))
+                .filter(route -> text(route, "table").equals("" + HostConfig.EDGE_TABLE))
                 .map(route ->
                         new IpResource.EdgeRoute(
                                 cidr(text(route, "dst"), null, route.containsKey("pref")),
@@ -222,7 +222,7 @@ final class IpListing {
     static Stream<IpResource> uplinkRoutes(List<Map<String, Object>> routes) {
         return routes.stream()
                 .filter(route ->
-                        number(route, "metric") == NodeDefaults.UPLINK_METRIC
+                        number(route, "metric") == HostConfig.UPLINK_METRIC
                                 && route.containsKey("prefsrc"))
                 .map(route -> {
                     var source = IpAddress.parse(text(route, "prefsrc"));
@@ -250,7 +250,7 @@ final class IpListing {
     static Stream<IpResource> rules(List<Map<String, Object>> rules, boolean v6) {
         return Stream.concat(
                 rules.stream().filter(IpListing::isOurRule).flatMap(rule -> rule(rule, v6)),
-                new Jumps(rules, v6).precedences());
+                new GotoRules(rules, v6).precedences());
     }
 
     static boolean isOurRule(Map<String, Object> rule) {

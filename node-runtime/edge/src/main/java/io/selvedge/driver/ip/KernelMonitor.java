@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ip;
 
+import io.selvedge.driver.ChildProcess;
 import io.selvedge.driver.Commands;
-import io.selvedge.driver.Companion;
 import io.selvedge.driver.netlink.Netlink;
-import io.selvedge.plan.NodeDefaults;
+import io.selvedge.plan.HostConfig;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -66,13 +66,13 @@ public final class KernelMonitor implements AutoCloseable {
     private final Map<String, Runnable> quotas = new ConcurrentHashMap<>();
     private final Map<String, Runnable> losses = new ConcurrentHashMap<>();
     private final Map<String, IntConsumer> touched = new ConcurrentHashMap<>();
-    private final Set<Companion> running = ConcurrentHashMap.newKeySet();
+    private final Set<ChildProcess> running = ConcurrentHashMap.newKeySet();
     private final AtomicLong changes = new AtomicLong();
     private final AtomicBoolean due = new AtomicBoolean();
     private volatile long toldAt = System.nanoTime();
     private volatile boolean closed;
     private final AtomicBoolean foreignDue = new AtomicBoolean();
-    private final Pace foreignPace = new Pace(System.nanoTime());
+    private final EventThrottle foreignPace = new EventThrottle(System.nanoTime());
 
     /**
      * Listens from now on; to nftables in the network namespace of the caller.
@@ -104,7 +104,7 @@ public final class KernelMonitor implements AutoCloseable {
                 | (?!.*\\ proto\\ %2$d\\ ).*\\ table\\ %3$d\\ .*
                 | inet6?\\ (?:%1$s|all)\\ .*(?: forwarding\\ off | rp_filter\\ (?:strict|loose) ).*
                 """
-                        .formatted(names, IpBatch.PROTOCOL, NodeDefaults.PATH_TABLE));
+                        .formatted(names, IpBatch.PROTOCOL, HostConfig.PATH_TABLE));
     }
 
     /** Runs the listener, in a thread of the monitor's, after changes. */
@@ -146,7 +146,7 @@ public final class KernelMonitor implements AutoCloseable {
      * then.
      */
     public void look() {
-        running.forEach(Companion::endIfStopped);
+        running.forEach(ChildProcess::endIfStopped);
     }
 
     /** Grows whenever devices, addresses or routes of this host may have become others. */
@@ -174,7 +174,7 @@ public final class KernelMonitor implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        running.forEach(Companion::close);
+        running.forEach(ChildProcess::close);
     }
 
     /** Tells of the kernel until that cannot be heard any more. */
@@ -210,7 +210,7 @@ public final class KernelMonitor implements AutoCloseable {
 
     /** What changed while nobody listened is unknown, so it begins by telling. */
     private void listenToIp(Predicate<String> ours) throws IOException {
-        try (var started = Companion.start(commands, IP)) {
+        try (var started = ChildProcess.start(commands, IP)) {
             running.add(started);
             tellSoon();
             for (var line = started.readLine(); line != null; line = started.readLine()) {

@@ -5,7 +5,7 @@ package io.selvedge.driver.ipsec;
 import io.selvedge.jvici.Message;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.paths.Association;
+import io.selvedge.paths.IkeSa;
 import io.selvedge.plan.IpsecResource;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,14 +23,14 @@ final class AssociationReader {
     private AssociationReader() {}
 
     /** All associations of one event; charon sends one each. */
-    static List<Association> read(Message event) {
-        var associations = new ArrayList<Association>();
+    static List<IkeSa> read(Message event) {
+        var associations = new ArrayList<IkeSa>();
         event.sections().forEach((name, sa) -> associations.add(association(name, sa)));
         return associations;
     }
 
-    private static Association association(String connection, Message sa) {
-        return new Association(
+    private static IkeSa association(String connection, Message sa) {
+        return new IkeSa(
                 sa.number("uniqueid"),
                 connection,
                 sa.text("remote-id", ""),
@@ -43,11 +43,11 @@ final class AssociationReader {
                 children(sa));
     }
 
-    private static Association.State state(String word) {
+    private static IkeSa.State state(String word) {
         return switch (word) {
-            case "ESTABLISHED", "REKEYING" -> Association.State.ESTABLISHED;
-            case "REKEYED", "DELETING", "DESTROYING" -> Association.State.ENDING;
-            default -> Association.State.CONNECTING;
+            case "ESTABLISHED", "REKEYING" -> IkeSa.State.ESTABLISHED;
+            case "REKEYED", "DELETING", "DESTROYING" -> IkeSa.State.ENDING;
+            default -> IkeSa.State.CONNECTING;
         };
     }
 
@@ -56,12 +56,12 @@ final class AssociationReader {
         return text.isEmpty() || text.startsWith("%") ? UNKNOWN : IpAddress.parse(text);
     }
 
-    private static List<Association.Child> children(Message sa) {
-        var children = new ArrayList<Association.Child>();
+    private static List<IkeSa.Child> children(Message sa) {
+        var children = new ArrayList<IkeSa.Child>();
         for (var child : sa.section("child-sas").sections().values()) {
             if (INSTALLED.contains(child.text("state", ""))) {
                 children.add(
-                        new Association.Child(
+                        new IkeSa.Child(
                                 child.number("uniqueid"),
                                 cidrs(child.texts("local-ts")),
                                 cidrs(child.texts("remote-ts")),

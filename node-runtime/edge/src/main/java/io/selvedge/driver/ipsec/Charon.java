@@ -41,7 +41,7 @@ public final class Charon {
     private final DaemonStart start;
     private final XfrmDevice xfrm;
     private final DaemonRouting routing;
-    private final Batching batching = new Batching(new Commands(List.of()));
+    private final SchedBatch batching = new SchedBatch(new Commands(List.of()));
     private final @Nullable Charon before;
     private final Consumer<String> healed;
     private @Nullable IOException refusal;

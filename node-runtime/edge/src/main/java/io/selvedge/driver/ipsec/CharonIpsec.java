@@ -7,7 +7,7 @@ import io.selvedge.jvici.Message;
 import io.selvedge.jvici.ViciClient;
 import io.selvedge.jvici.ViciEvents;
 import io.selvedge.jvici.ViciRefusal;
-import io.selvedge.paths.Association;
+import io.selvedge.paths.IkeSa;
 import io.selvedge.plan.Diff;
 import io.selvedge.plan.IpsecResource;
 import java.io.IOException;
@@ -88,7 +88,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
             }
         }
         for (String name : vici.call("get-conns").texts("conns")) {
-            if (OwnNames.isConnection(name)) {
+            if (ConnectionNames.isConnection(name)) {
                 observed.add("connection " + name);
             }
         }
@@ -191,8 +191,8 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
     }
 
     @Override
-    public List<Association> associations() throws IOException {
-        var associations = new ArrayList<Association>();
+    public List<IkeSa> associations() throws IOException {
+        var associations = new ArrayList<IkeSa>();
         try {
             for (var event : listed()) {
                 associations.addAll(AssociationReader.read(event));

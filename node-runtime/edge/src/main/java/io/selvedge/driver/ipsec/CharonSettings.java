@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ipsec;
 
+import io.selvedge.plan.HostConfig;
 import io.selvedge.plan.IkeWorker;
-import io.selvedge.plan.NodeDefaults;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
@@ -54,7 +54,7 @@ public record CharonSettings(
 
     /** One daemon for everything, which peers may come to. */
     public CharonSettings(Path directory, Path binary, List<String> launcher) {
-        this(directory, binary, launcher, 500, 4500, 220, BEFORE_MAIN, NodeDefaults.RELAY_DEVICE);
+        this(directory, binary, launcher, 500, 4500, 220, BEFORE_MAIN, HostConfig.RELAY_DEVICE);
     }
 
     /** A connector's: below the node's data directory, in this process's network namespace. */
@@ -94,7 +94,7 @@ public record CharonSettings(
                 0,
                 220,
                 BEFORE_MAIN,
-                NodeDefaults.RELAY_DEVICE);
+                HostConfig.RELAY_DEVICE);
     }
 
     /** For the tunnels of a node to its peers, which carry only what a path's route sends. */
@@ -105,9 +105,9 @@ public record CharonSettings(
                 List.of(),
                 500,
                 4500,
-                NodeDefaults.DIRECT_TABLE,
+                HostConfig.DIRECT_TABLE,
                 AFTER_MAIN,
-                NodeDefaults.DIRECT_DEVICE);
+                HostConfig.DIRECT_DEVICE);
     }
 
     private static Path below(Path dataDir, String daemon) {

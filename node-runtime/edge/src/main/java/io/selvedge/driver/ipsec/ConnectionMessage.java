@@ -38,13 +38,13 @@ final class ConnectionMessage {
                         settings(
                                 connection,
                                 daemon.natPort(),
-                                AnyAddress.after(loaded),
+                                WildcardAddress.after(loaded),
                                 children(connection, daemon, esp)))
                 .build();
     }
 
     private static Message settings(
-            Connection connection, int natPort, AnyAddress any, Message children) {
+            Connection connection, int natPort, WildcardAddress any, Message children) {
         boolean anywhere = connection.remoteAddresses().isEmpty();
         var remote =
                 anywhere
@@ -112,7 +112,7 @@ final class ConnectionMessage {
         all.forEach((name, selectors) -> {
             var child = child(selectors, connection.initiator() && name.equals(connection.child()));
             if (esp == Esp.KERNEL) {
-                KernelChild.add(child, connection, selectors.remote(), daemon.interfaceId());
+                XfrmChildConfig.add(child, connection, selectors.remote(), daemon.interfaceId());
             } else {
                 child.put("reqid", Integer.toUnsignedString(reqid(selectors)));
             }
@@ -132,12 +132,12 @@ final class ConnectionMessage {
         sum.update(
                 (selectors(selectors.local()) + " " + selectors(selectors.remote()))
                         .getBytes(StandardCharsets.UTF_8));
-        int kind = selectors.local().stream().anyMatch(KernelChild::isAddress) ? OWN : RELAYED;
+        int kind = selectors.local().stream().anyMatch(XfrmChildConfig::isAddress) ? OWN : RELAYED;
         int peer =
                 selectors.remote().stream()
-                        .filter(KernelChild::isAddress)
+                        .filter(XfrmChildConfig::isAddress)
                         .findFirst()
-                        .map(KernelChild::end)
+                        .map(XfrmChildConfig::end)
                         .orElse(0);
         return kind | ((int) sum.getValue() & CHECKSUM) | peer;
     }

@@ -3,7 +3,7 @@
 package io.selvedge.driver.ipsec;
 
 import io.selvedge.driver.IpsecBackend;
-import io.selvedge.paths.Association;
+import io.selvedge.paths.IkeSa;
 import io.selvedge.plan.Diff;
 import io.selvedge.plan.IkeWorker;
 import io.selvedge.plan.IpsecResource;
@@ -42,7 +42,7 @@ public final class ConnectorIpsec implements IpsecBackend {
     }
 
     @Override
-    public List<Association> associations() throws IOException {
+    public List<IkeSa> associations() throws IOException {
         var all = new ArrayList<>(main.associations());
         for (var worker : workers.entrySet()) {
             worker.getValue().associations().forEach(each -> all.add(each.in(worker.getKey())));
@@ -67,7 +67,7 @@ public final class ConnectorIpsec implements IpsecBackend {
     }
 
     private @Nullable IpsecBackend holder(long id) {
-        var worker = Association.workerOf(id);
+        var worker = IkeSa.workerOf(id);
         return worker == null ? main : Objects.requireNonNull(workers.get(worker)).answering();
     }
 

@@ -5,7 +5,7 @@ package io.selvedge.driver.ipsec;
 import io.selvedge.driver.Commands;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.paths.Association;
+import io.selvedge.paths.IkeSa;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -78,7 +78,7 @@ public final class DaemonRouting {
     }
 
     /** If in doubt, puts back what is missing, and does nothing else; blocks. */
-    synchronized void keep(List<Association> listed, Supplier<Esp> esp) {
+    synchronized void keep(List<IkeSa> listed, Supplier<Esp> esp) {
         if (!takeLook(System.nanoTime())) {
             return;
         }

@@ -4,7 +4,7 @@ package io.selvedge.driver.ipsec;
 
 import io.selvedge.driver.Driver;
 import io.selvedge.driver.IpsecBackend;
-import io.selvedge.paths.Association;
+import io.selvedge.paths.IkeSa;
 import io.selvedge.plan.Diff;
 import io.selvedge.plan.IpsecResource;
 import java.io.IOException;
@@ -28,7 +28,7 @@ public final class WorkerClient implements Driver<IpsecResource> {
     private final Consumer<CharonIpsec> opened;
     private @Nullable CharonIpsec open;
     private boolean silent;
-    private @Nullable List<Association> listed;
+    private @Nullable List<IkeSa> listed;
 
     /**
      * @param last the worker that starts after all others
@@ -82,7 +82,7 @@ public final class WorkerClient implements Driver<IpsecResource> {
     }
 
     /** Of one that does not answer, what it said last: it holds no other up. */
-    List<Association> associations() throws IOException {
+    List<IkeSa> associations() throws IOException {
         if (!charon.isInstalled()) {
             hangUp();
             return List.of();

@@ -3,7 +3,7 @@
 package io.selvedge.driver.ipsec;
 
 import io.selvedge.driver.Commands;
-import io.selvedge.plan.NodeDefaults;
+import io.selvedge.plan.HostConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,7 +49,7 @@ record XfrmDevice(Commands host, String name, int id) {
                         "add",
                         name,
                         "mtu",
-                        "" + NodeDefaults.TUNNEL_MTU,
+                        "" + HostConfig.TUNNEL_MTU,
                         "type",
                         "xfrm",
                         "if_id",

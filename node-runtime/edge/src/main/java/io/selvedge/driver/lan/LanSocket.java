@@ -36,7 +36,7 @@ public final class LanSocket implements AutoCloseable {
     private final int port;
     private final Set<String> ownDevices;
     private final Map<String, MembershipKey> joined = new HashMap<>();
-    private volatile @Nullable LanSeal seal;
+    private volatile @Nullable LanCipher seal;
 
     private LanSocket(DatagramChannel channel, int port, Set<String> ownDevices)
             throws IOException {
@@ -86,7 +86,7 @@ public final class LanSocket implements AutoCloseable {
     }
 
     /** From now on seals and opens with this; before the first, nothing is sent or heard. */
-    public void seal(LanSeal now) {
+    public void seal(LanCipher now) {
         seal = now;
     }
 

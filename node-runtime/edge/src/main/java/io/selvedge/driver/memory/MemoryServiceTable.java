@@ -4,7 +4,7 @@ package io.selvedge.driver.memory;
 
 import io.selvedge.driver.ServiceTable;
 import io.selvedge.plan.service.Frontend;
-import io.selvedge.plan.service.ServiceGround;
+import io.selvedge.plan.service.ServiceBaseConfig;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -28,7 +28,7 @@ public final class MemoryServiceTable implements ServiceTable {
     }
 
     @Override
-    public synchronized int hold(ServiceGround ground, Frontends all) throws IOException {
+    public synchronized int hold(ServiceBaseConfig ground, Frontends all) throws IOException {
         fail();
         var wanted = new HashMap<Frontend.Entry, List<Frontend.Backend>>();
         all.forEach(frontend -> {

@@ -61,6 +61,6 @@ public record BootFilter(String script) implements Resource {
 
     @Override
     public String key() {
-        return "boot filter " + NftSeal.digest(script);
+        return "boot filter " + FilterFingerprint.digest(script);
     }
 }

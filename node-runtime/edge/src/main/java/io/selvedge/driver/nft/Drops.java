@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 @FunctionalInterface
 public interface Drops {
     /** By the name of its counter, which says why. */
-    Map<String, Count> read() throws IOException;
+    Map<String, NftCounter> read() throws IOException;
 
     /**
      * All packets, in the network namespace of this process, without starting another; null when
@@ -26,7 +26,7 @@ public interface Drops {
     }
 
     /** Because its ends may not talk to each other, by who they were; the first so many pairs. */
-    default Map<Strangers, Count> strangers() throws IOException {
+    default Map<DeniedPair, NftCounter> strangers() throws IOException {
         return Map.of();
     }
 }

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** A box of packets in one of our sets: what is planned, or what the kernel holds of it. */
-record Element(FilterSet set, Box box) implements Comparable<Element> {
+record Element(FilterSet set, PrefixTuple box) implements Comparable<Element> {
     private static final Comparator<Element> ORDER =
             Comparator.comparing(Element::set).thenComparing(Element::box);
 
@@ -18,7 +18,7 @@ record Element(FilterSet set, Box box) implements Comparable<Element> {
         return switch (resource) {
             case FilterResource.Skeleton _ -> Stream.of();
             case FilterResource.Pair(var source, var destination) ->
-                    Stream.of(new Element(FilterSet.PAIRS, Box.of(source, destination)));
+                    Stream.of(new Element(FilterSet.PAIRS, PrefixTuple.of(source, destination)));
             case FilterResource.OwnPods(var cidr) -> single(FilterSet.OWN, cidr);
             case FilterResource.Cluster(var cidr) -> single(FilterSet.CLUSTER, cidr);
             case FilterResource.Fabric(var cidr) -> single(FilterSet.FABRIC, cidr);
@@ -39,7 +39,7 @@ record Element(FilterSet set, Box box) implements Comparable<Element> {
         var sides = word.subList(1, word.size()).stream().map(Cidr::parse).toList();
         for (var set : FilterSet.values()) {
             if (sides.size() == set.sides && set.resource(sides).key().equals(key)) {
-                return Stream.of(new Element(set, new Box(sides)));
+                return Stream.of(new Element(set, new PrefixTuple(sides)));
             }
         }
         throw new IllegalArgumentException("no filter resource: " + key);
@@ -54,7 +54,7 @@ record Element(FilterSet set, Box box) implements Comparable<Element> {
     }
 
     private static Stream<Element> single(FilterSet set, Cidr cidr) {
-        return Stream.of(new Element(set, Box.of(cidr)));
+        return Stream.of(new Element(set, PrefixTuple.of(cidr)));
     }
 
     @Override

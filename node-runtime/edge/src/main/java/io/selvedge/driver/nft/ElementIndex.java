@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 /** Elements, found by what they overlap without looking at all of them. For one thread. */
 final class ElementIndex {
     private final SortedSet<Element> elements = new TreeSet<>();
-    private final Map<String, TreeMap<Cidr, TreeMap<Cidr, Box>>> bySource = new TreeMap<>();
+    private final Map<String, TreeMap<Cidr, TreeMap<Cidr, PrefixTuple>>> bySource = new TreeMap<>();
     private final SortedSet<Integer> lengths = new TreeSet<>();
 
     void add(Element element) {
@@ -32,7 +32,7 @@ final class ElementIndex {
     }
 
     /** What is left of the element without all that is here. */
-    List<Box> uncovered(Element element) {
+    List<PrefixTuple> uncovered(Element element) {
         var left = new ArrayList<>(List.of(element.box()));
         overlapping(
                 element,
@@ -44,7 +44,7 @@ final class ElementIndex {
         return left;
     }
 
-    private void overlapping(Element element, Consumer<Box> each) {
+    private void overlapping(Element element, Consumer<PrefixTuple> each) {
         var sides = element.box().sides();
         overlapping(
                 bySource.getOrDefault(name(element), new TreeMap<>()),
@@ -54,7 +54,7 @@ final class ElementIndex {
 
     private <T> void overlapping(SortedMap<Cidr, T> all, Cidr prefix, Consumer<T> each) {
         for (int length : lengths.headSet(prefix.length())) {
-            var wider = all.get(Box.widened(prefix, length));
+            var wider = all.get(PrefixTuple.widened(prefix, length));
             if (wider != null) {
                 each.accept(wider);
             }

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
-import io.selvedge.plan.HostTranslation;
+import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostNat;
 import io.selvedge.plan.IkeWorker;
-import io.selvedge.plan.NodeDefaults;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.Planned;
 import io.selvedge.plan.Reason;
@@ -16,8 +16,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A {@link HostTranslation} as a table of its own. It lets nothing pass: the filter judges what it
- * has translated.
+ * A {@link HostNat} as a table of its own. It lets nothing pass: the filter judges what it has
+ * translated.
  *
  * @param script one transaction for {@code nft -f}
  */
@@ -43,8 +43,8 @@ public record HostRules(String script) implements Resource {
         if (!hosts.isEmpty()) {
             var tunnels =
                     IkeWorker.areIn(plan)
-                            ? "{ %s }".formatted(String.join(", ", NodeDefaults.TUNNEL_DEVICES))
-                            : NodeDefaults.RELAY_DEVICE;
+                            ? "{ %s }".formatted(String.join(", ", HostConfig.TUNNEL_DEVICES))
+                            : HostConfig.RELAY_DEVICE;
             var rules =
                     new HostRules(
                             REMOVAL
@@ -64,14 +64,14 @@ public record HostRules(String script) implements Resource {
 
     @Override
     public String key() {
-        return "host rules " + NftSeal.digest(script);
+        return "host rules " + FilterFingerprint.digest(script);
     }
 
     /**
      * After kube-proxy has had its say on where a packet goes, and before it has on where it is
      * from.
      */
-    private static String family(HostTranslation hosts, String tunnels, boolean v6) {
+    private static String family(HostNat hosts, String tunnels, boolean v6) {
         var ip = v6 ? "ip6" : "ip";
         var arriving = new StringBuilder();
         hosts.own()

@@ -67,7 +67,7 @@ public final class HostRulesDriver implements Driver<HostRules> {
     }
 
     private String listed() throws IOException {
-        return NftSeal.digest(
+        return FilterFingerprint.digest(
                 commands.attempt(Map.of(), "", List.of("nft", "list table " + HostRules.TABLE))
                         .stdout());
     }

@@ -34,14 +34,14 @@ public final class NftDriver implements Driver<FilterResource>, Drops {
     private static final String ALTERED = "skeleton altered";
 
     private final Commands commands;
-    private final NftSeal seal;
+    private final FilterFingerprint seal;
 
     /** What a difference that comes next was found from: to list thousands takes half a second. */
     private @Nullable NftTable observed;
 
     public NftDriver(Commands commands, Path stateFolder) {
         this.commands = commands;
-        this.seal = new NftSeal(stateFolder);
+        this.seal = new FilterFingerprint(stateFolder);
     }
 
     @Override
@@ -95,15 +95,15 @@ public final class NftDriver implements Driver<FilterResource>, Drops {
 
     /** Empty while there is no table. */
     @Override
-    public Map<String, Count> read() throws IOException {
+    public Map<String, NftCounter> read() throws IOException {
         return list(COUNT).map(NftTable::counters).orElse(Map.of());
     }
 
     @Override
-    public Map<Strangers, Count> strangers() throws IOException {
-        var strangers = new HashMap<Strangers, Count>();
+    public Map<DeniedPair, NftCounter> strangers() throws IOException {
+        var strangers = new HashMap<DeniedPair, NftCounter>();
         for (boolean v6 : new boolean[] {false, true}) {
-            var set = List.of("nft", "-j", "list", "set", "inet", "selvedge", Strangers.set(v6));
+            var set = List.of("nft", "-j", "list", "set", "inet", "selvedge", DeniedPair.set(v6));
             list(set).ifPresent(table -> strangers.putAll(table.strangers()));
         }
         return strangers;

@@ -16,7 +16,7 @@ final class NftElements {
     private NftElements() {}
 
     /** The boxes of an element; several where somebody added a range that is no prefix. */
-    static List<Box> boxes(Object element) {
+    static List<PrefixTuple> boxes(Object element) {
         var boxes = new ArrayList<List<Cidr>>(List.of(List.of()));
         for (Object side : sides(element)) {
             var longer = new ArrayList<List<Cidr>>();
@@ -29,7 +29,7 @@ final class NftElements {
             }
             boxes = longer;
         }
-        return boxes.stream().map(Box::new).toList();
+        return boxes.stream().map(PrefixTuple::new).toList();
     }
 
     /** An element of the set of covered elements: set, then address and length of each side. */
@@ -41,7 +41,7 @@ final class NftElements {
             var length = Integer.parseInt(part.get(2 + 2 * i));
             sides.add(new Cidr(IpAddress.parse(part.get(1 + 2 * i)), length));
         }
-        return new Element(set, new Box(sides));
+        return new Element(set, new PrefixTuple(sides));
     }
 
     private static List<?> sides(Object element) {

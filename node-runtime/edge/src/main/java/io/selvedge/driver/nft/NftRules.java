@@ -3,7 +3,7 @@
 package io.selvedge.driver.nft;
 
 import io.selvedge.plan.FilterResource;
-import io.selvedge.plan.NodeDefaults;
+import io.selvedge.plan.HostConfig;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -94,7 +94,7 @@ final class NftRules {
         var input = new ArrayList<String>();
         input.add(
                 "udp dport 4500 %s iifname != \"lo\" udp dport set %d"
-                        .formatted(stun("0x0101"), NodeDefaults.STAND_IN_PORT));
+                        .formatted(stun("0x0101"), HostConfig.STAND_IN_PORT));
         var untunnelled =
                 skeleton.tunnelDevices().stream()
                         .map(each -> "iifname != \"%s\" ".formatted(device(each)))
@@ -238,9 +238,9 @@ final class NftRules {
                 "strangers",
                 "",
                 "update @%s { ip saddr & 255.255.255.0 . ip daddr & 255.255.255.0 counter }"
-                        .formatted(Strangers.set(false)),
+                        .formatted(DeniedPair.set(false)),
                 "update @%s { ip6 saddr & ffff:ffff:ffff:ffff:: . ip6 daddr & ffff:ffff:ffff:ffff:: counter }"
-                        .formatted(Strangers.set(true)),
+                        .formatted(DeniedPair.set(true)),
                 "counter name \"pair_dropped\" drop");
     }
 
@@ -348,11 +348,11 @@ final class NftRules {
      * NAT does.
      */
     private void standIn() {
-        var from = "udp sport " + NodeDefaults.STAND_IN_PORT;
+        var from = "udp sport " + HostConfig.STAND_IN_PORT;
         chain(
                 "stand_in",
                 "type filter hook output priority raw; policy accept;",
-                "udp sport != %d accept".formatted(NodeDefaults.STAND_IN_PORT),
+                "udp sport != %d accept".formatted(HostConfig.STAND_IN_PORT),
                 "%s %s udp sport set 4500".formatted(from, stun("0x0001")),
                 from + " udp length 9 @th,64,8 0xff udp sport set 4500");
     }

@@ -64,11 +64,11 @@ final class NftScript {
     static String replaceTable(
             FilterResource.@Nullable Skeleton skeleton,
             Collection<Element> planned,
-            Map<String, Count> counters,
-            Map<Strangers, Count> strangers) {
+            Map<String, NftCounter> counters,
+            Map<DeniedPair, NftCounter> strangers) {
         var text = new StringBuilder(deleteTable()).append("table " + TABLE + " {\n");
         for (var name : NftRules.COUNTERS) {
-            var count = counters.getOrDefault(name, new Count(0, 0));
+            var count = counters.getOrDefault(name, new NftCounter(0, 0));
             text.append(
                     "\tcounter %s { packets %d bytes %d }\n"
                             .formatted(name, count.packets(), count.bytes()));
@@ -84,7 +84,7 @@ final class NftScript {
                             .formatted(covered(v6), type, type));
             text.append(
                     "\tset %s { type %s . %s; size %d; flags dynamic; }\n"
-                            .formatted(Strangers.set(v6), type, type, Strangers.COUNTED_MAX));
+                            .formatted(DeniedPair.set(v6), type, type, DeniedPair.COUNTED_MAX));
             senders(v6 ? "6" : "4", addressKey(v6), text);
         }
         if (skeleton != null) {
@@ -94,7 +94,7 @@ final class NftScript {
             text.append(NftRules.render(skeleton));
         }
         text.append("}\n");
-        var cover = Cover.of(planned);
+        var cover = IntervalCover.of(planned);
         elements("add", text, group(cover.standing()));
         coveredElements("add", text, cover.covered());
         elements("add", text, counted(strangers));
@@ -144,7 +144,7 @@ final class NftScript {
         ofAll.accept(StreamLimit.EXCEEDED, 3_600);
         text.append(
                 FLEETING.formatted(
-                        SenderLimit.EXCEEDED, family, key, Strangers.COUNTED_MAX, 3_600));
+                        SenderLimit.EXCEEDED, family, key, DeniedPair.COUNTED_MAX, 3_600));
     }
 
     /**
@@ -154,7 +154,7 @@ final class NftScript {
     static String change(NftTable table, Collection<Element> planned) {
         var text = new StringBuilder();
         var before = table.cover();
-        var after = Cover.of(planned);
+        var after = IntervalCover.of(planned);
         var standing = new TreeSet<>(before.standing());
         for (boolean v6 : FAMILIES) {
             for (var set : FilterSet.values()) {
@@ -196,10 +196,10 @@ final class NftScript {
                                         each -> each.box().toString(), Collectors.toList())));
     }
 
-    private static Map<String, List<String>> counted(Map<Strangers, Count> strangers) {
+    private static Map<String, List<String>> counted(Map<DeniedPair, NftCounter> strangers) {
         var elements = new TreeMap<String, List<String>>();
         strangers.forEach((ends, count) ->
-                elements.computeIfAbsent(Strangers.set(ends.from().isV6()), _ -> new ArrayList<>())
+                elements.computeIfAbsent(DeniedPair.set(ends.from().isV6()), _ -> new ArrayList<>())
                         .add(
                                 "%s . %s counter packets %d bytes %d"
                                         .formatted(

@@ -24,12 +24,12 @@ import org.jspecify.annotations.Nullable;
  * @param fingerprint of all but elements, handles and counts
  */
 record NftTable(
-        Cover cover,
+        IntervalCover cover,
         SortedSet<String> sets,
         SortedSet<String> reshaped,
         boolean hasChains,
-        Map<String, Count> counters,
-        Map<Strangers, Count> strangers,
+        Map<String, NftCounter> counters,
+        Map<DeniedPair, NftCounter> strangers,
         String fingerprint) {
 
     static NftTable parse(String json) throws IOException {
@@ -54,8 +54,8 @@ record NftTable(
         private final SortedSet<Element> covered = new TreeSet<>();
         private final SortedSet<String> sets = new TreeSet<>();
         private final SortedSet<String> reshaped = new TreeSet<>();
-        private final Map<String, Count> counters = new TreeMap<>();
-        private final Map<Strangers, Count> strangers = new HashMap<>();
+        private final Map<String, NftCounter> counters = new TreeMap<>();
+        private final Map<DeniedPair, NftCounter> strangers = new HashMap<>();
         private final List<Object> shape = new ArrayList<>();
         private boolean hasChains;
 
@@ -77,7 +77,7 @@ record NftTable(
                 case "counter" ->
                         counters.put(
                                 name,
-                                new Count(
+                                new NftCounter(
                                         number(kept.remove("packets")),
                                         number(kept.remove("bytes"))));
                 case "chain" -> hasChains = true;
@@ -93,7 +93,8 @@ record NftTable(
             for (Object element : elements) {
                 if (name.equals(NftScript.covered(false)) || name.equals(NftScript.covered(true))) {
                     covered.add(NftElements.covered(element));
-                } else if (name.equals(Strangers.set(false)) || name.equals(Strangers.set(true))) {
+                } else if (name.equals(DeniedPair.set(false))
+                        || name.equals(DeniedPair.set(true))) {
                     count(element);
                 } else {
                     NftScript.setOf(name).ifPresent(set -> stands(name, set, element));
@@ -105,8 +106,10 @@ record NftTable(
             if (element instanceof Map<?, ?> map
                     && map.get("elem") instanceof Map<?, ?> dressed
                     && dressed.get("counter") instanceof Map<?, ?> counter) {
-                var count = new Count(number(counter.get("packets")), number(counter.get("bytes")));
-                NftElements.boxes(element).forEach(box -> strangers.put(Strangers.of(box), count));
+                var count =
+                        new NftCounter(
+                                number(counter.get("packets")), number(counter.get("bytes")));
+                NftElements.boxes(element).forEach(box -> strangers.put(DeniedPair.of(box), count));
             }
         }
 
@@ -119,8 +122,8 @@ record NftTable(
         }
 
         NftTable table() throws IOException {
-            var fingerprint = NftSeal.digest(JSON.std.asString(shape));
-            var cover = new Cover(standing, covered);
+            var fingerprint = FilterFingerprint.digest(JSON.std.asString(shape));
+            var cover = new IntervalCover(standing, covered);
             return new NftTable(cover, sets, reshaped, hasChains, counters, strangers, fingerprint);
         }
 

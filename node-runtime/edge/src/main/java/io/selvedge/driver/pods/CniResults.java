@@ -4,7 +4,7 @@ package io.selvedge.driver.pods;
 
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.file.BoundedFile;
-import io.selvedge.plan.NodeDefaults;
+import io.selvedge.plan.HostConfig;
 import io.selvedge.plan.service.RunningPod;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,7 +32,7 @@ record CniResults(Path folder) {
     Sandboxes read() throws IOException {
         var known = new HashSet<String>();
         var running = new ArrayList<RunningPod>();
-        try (var files = Files.newDirectoryStream(folder, NodeDefaults.NETWORK + "-*")) {
+        try (var files = Files.newDirectoryStream(folder, HostConfig.NETWORK + "-*")) {
             var results = new ArrayList<Map<String, Object>>();
             for (var file : files) {
                 results.add(read(file));

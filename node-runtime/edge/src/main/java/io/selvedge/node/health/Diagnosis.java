@@ -9,9 +9,9 @@ import io.selvedge.driver.nft.PacketTrace.Flow;
 import io.selvedge.driver.nft.PacketTrace.Trail;
 import io.selvedge.driver.nft.PacketTrace.Trails;
 import io.selvedge.model.IpAddress;
-import io.selvedge.node.health.Silence.Kind;
-import io.selvedge.node.paths.Knocker;
-import io.selvedge.paths.Knock;
+import io.selvedge.node.health.UnreachablePeer.Kind;
+import io.selvedge.node.paths.IkeProber;
+import io.selvedge.paths.IkeProbe;
 import io.selvedge.paths.PeerHealth.Fault;
 import io.selvedge.paths.PeerHealth.Step;
 import io.selvedge.plan.FilterResource.Pair;
@@ -57,7 +57,7 @@ final class Diagnosis {
 
     private final Commands host;
     private final PacketTrace trace;
-    private final Function<Consumer<Knock>, Knocker> knockers;
+    private final Function<Consumer<IkeProbe>, IkeProber> knockers;
 
     /** Sends packets until they are on their way, or were in vain. */
     @FunctionalInterface
@@ -75,7 +75,7 @@ final class Diagnosis {
             @Nullable Drop discovery,
             Set<IpAddress> doors,
             Set<IpAddress> unroutable,
-            Set<Knock> open) {}
+            Set<IkeProbe> open) {}
 
     /**
      * A silence, and what is said of it.
@@ -87,12 +87,12 @@ final class Diagnosis {
      * @param ports that have to answer there
      */
     private record Case(
-            Silence silence,
+            UnreachablePeer silence,
             String here,
             String there,
             List<IpAddress> doors,
             List<Integer> ports) {
-        Way way() {
+        ProbeTarget way() {
             return silence.way();
         }
 
@@ -116,7 +116,7 @@ final class Diagnosis {
         }
 
         /** In words of the pods' ranges, for a firewall is to accept all of them. */
-        static Case of(Silence silence, Plan plan) {
+        static Case of(UnreachablePeer silence, Plan plan) {
             var from = silence.way().from().source();
             var to = silence.way().target();
             var ends = ends(silence.peer(), plan);
@@ -155,14 +155,14 @@ final class Diagnosis {
     }
 
     /** Has {@code knockers} make one that tells who answers, for each search. */
-    Diagnosis(Commands host, Function<Consumer<Knock>, Knocker> knockers) {
+    Diagnosis(Commands host, Function<Consumer<IkeProbe>, IkeProber> knockers) {
         this.host = host;
         this.trace = new PacketTrace(host);
         this.knockers = knockers;
     }
 
-    /** Why each of these is silent, by {@link Silence#key}, where anything shows it. */
-    Map<String, Fault> of(List<Silence> silences, Plan plan) throws IOException {
+    /** Why each of these is silent, by {@link UnreachablePeer#key}, where anything shows it. */
+    Map<String, Fault> of(List<UnreachablePeer> silences, Plan plan) throws IOException {
         var cases = silences.stream().map(each -> Case.of(each, plan)).toList();
         var tunnels = new TreeSet<String>(IkeWorker.areIn(plan) ? IkeWorker.DEVICES : List.of());
         plan.peers()
@@ -177,7 +177,7 @@ final class Diagnosis {
                 flows.add(each.way().there().back());
             }
         }
-        Set<Knock> open = ConcurrentHashMap.newKeySet();
+        Set<IkeProbe> open = ConcurrentHashMap.newKeySet();
         try (var knocker = knockers.apply(open::add)) {
             var trails = trace.follow(flows, () -> send(cases, knocker));
             var discovery =
@@ -199,17 +199,18 @@ final class Diagnosis {
         }
     }
 
-    private static void send(List<Case> cases, Knocker knocker) {
+    private static void send(List<Case> cases, IkeProber knocker) {
         cases.stream()
                 .flatMap(each ->
                         each.doors().stream()
                                 .flatMap(door ->
-                                        each.ports().stream().map(port -> new Knock(door, port))))
+                                        each.ports().stream()
+                                                .map(port -> new IkeProbe(door, port))))
                 .distinct()
                 .forEach(knocker::knock);
 
-        var pinged = new LinkedHashMap<Probe, List<IpAddress>>();
-        var connected = new LinkedHashMap<Probe, List<IpAddress>>();
+        var pinged = new LinkedHashMap<ProbeSource, List<IpAddress>>();
+        var connected = new LinkedHashMap<ProbeSource, List<IpAddress>>();
         for (var each : cases) {
             var way = each.way();
             switch (each.kind()) {
@@ -225,10 +226,10 @@ final class Diagnosis {
         }
         pinged.forEach((from, targets) -> beside(() -> ping(from, targets)));
         connected.forEach(
-                (from, targets) -> beside(() -> Connections.unanswered(from.commands(), targets)));
+                (from, targets) -> beside(() -> TcpUdpProbe.unanswered(from.commands(), targets)));
     }
 
-    private static void ping(Probe from, List<IpAddress> targets) throws IOException {
+    private static void ping(ProbeSource from, List<IpAddress> targets) throws IOException {
         var command =
                 new ArrayList<>(
                         List.of(
@@ -390,7 +391,7 @@ final class Diagnosis {
 
     private static boolean isOpen(Case silent, Evidence seen, int port) {
         return silent.doors().stream()
-                .anyMatch(door -> seen.open().contains(new Knock(door, port)));
+                .anyMatch(door -> seen.open().contains(new IkeProbe(door, port)));
     }
 
     private Fault here(Trail trail, String direction, Flow flow, String sender, String receiver)
@@ -425,7 +426,7 @@ final class Diagnosis {
     }
 
     /** The command that tells why, where the probe is. */
-    private static String leaving(Way way) {
+    private static String leaving(ProbeTarget way) {
         var line = new ArrayList<>(way.from().commands().prefix());
         line.add(way.there().routeGet(null));
         return String.join(" ", line);

@@ -15,20 +15,20 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.paths.FpingProber;
-import io.selvedge.node.paths.Knocker;
+import io.selvedge.node.paths.IkeProber;
 import io.selvedge.node.paths.Prober;
-import io.selvedge.node.status.StatusBoard;
-import io.selvedge.paths.Distances;
+import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.paths.Health;
-import io.selvedge.paths.Knock;
+import io.selvedge.paths.HealthProbeHistory;
+import io.selvedge.paths.IkeProbe;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerHealth.Fault;
 import io.selvedge.paths.PeerHealth.Step;
 import io.selvedge.paths.PeerPath;
-import io.selvedge.paths.Proofs;
+import io.selvedge.paths.RttEstimator;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
-import io.selvedge.plan.service.LinkStates;
+import io.selvedge.plan.service.FlapDamping;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -105,33 +105,33 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
             Commands host,
             Commands pod,
             Probers probers,
-            Function<Consumer<Knock>, Knocker> knockers,
+            Function<Consumer<IkeProbe>, IkeProber> knockers,
             Consumer<Runnable> firewall,
             Consumer<Runnable> unanswered,
             Runnable hurry,
             BooleanSupplier busy,
             Consumer<NodeInput> core,
-            StatusBoard board) {}
+            StatusRegistry board) {}
 
     /**
      * Connectors are compared, so they have a prober that asks all at one pace, however many other
      * peers there are.
      */
-    private record Asker(Probe from, boolean ofConnectors) {}
+    private record Asker(ProbeSource from, boolean ofConnectors) {}
 
     private final Parts parts;
     private final TimerScheduler<Command> timers;
     private final Diagnosis diagnosis;
     private final FpingProber.Listener listener;
-    private final Proofs proofs = new Proofs();
-    private final Distances distances = new Distances();
-    private final Reasons reasons = new Reasons();
-    private final Searches searches;
+    private final HealthProbeHistory proofs = new HealthProbeHistory();
+    private final RttEstimator distances = new RttEstimator();
+    private final DiagnosisCache reasons = new DiagnosisCache();
+    private final DiagnosisQueue searches;
     private final Map<Asker, Prober> probers = new HashMap<>();
-    private final Sizes sizes = new Sizes();
-    private final Connections connections = new Connections();
-    private final Ways ways;
-    private final Verdicts verdicts;
+    private final PathMtus sizes = new PathMtus();
+    private final TcpUdpProbe connections = new TcpUdpProbe();
+    private final ProbeTargets ways;
+    private final HealthEvaluator verdicts;
 
     /** By peer, since when its packets take the path that they take. */
     private Map<String, Long> since = Map.of();
@@ -143,16 +143,16 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private Map<IpAddress, IpAddress> connectors = Map.of();
     private @Nullable NodeInput told;
     private @Nullable NodeInput relays;
-    private Map<Subject, LinkStates.Probed> probed = Map.of();
+    private Map<Subject, FlapDamping.Probed> probed = Map.of();
 
     private HealthActor(
             ActorContext<Command> context, TimerScheduler<Command> timers, Parts parts) {
         super(context);
         this.parts = parts;
         this.timers = timers;
-        this.ways = new Ways(parts.host(), parts.pod());
+        this.ways = new ProbeTargets(parts.host(), parts.pod());
         this.verdicts =
-                new Verdicts(
+                new HealthEvaluator(
                         ways,
                         proofs,
                         connections,
@@ -163,7 +163,8 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         this.diagnosis = new Diagnosis(parts.host(), parts.knockers());
         var self = context.getSelf();
         this.searches =
-                new Searches(taken -> self.tell(new Found(taken)), parts.busy(), HealthActor::now);
+                new DiagnosisQueue(
+                        taken -> self.tell(new Found(taken)), parts.busy(), HealthActor::now);
         parts.firewall().accept(() -> self.tell(new Barred()));
         parts.unanswered().accept(() -> self.tell(new Repeated()));
         this.listener =
@@ -333,7 +334,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
                     slowed.contains(peer.address())
                                     && path != null
                                     && path.state() == PeerPath.State.UP
-                            ? Verdicts.ofFlooder(peer)
+                            ? HealthEvaluator.ofFlooder(peer)
                             : verdicts.of(current, peer, path);
             if (path != null
                     && (health.health() == Health.CARRIES || sizes.ofPods(peer.name()) != null)) {
@@ -346,9 +347,9 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         tryConnections(current);
         searchReasons(current);
         searches.endRound(healths.size());
-        parts.board().leave(new StatusBoard.Tunnels(healths));
+        parts.board().leave(new StatusRegistry.Tunnels(healths));
         tellOfPeers(current, healths);
-        var proven = new NodeInput.RelaysProven(Verdicts.ofRelays(current, paths, healths));
+        var proven = new NodeInput.RelaysProven(HealthEvaluator.ofRelays(current, paths, healths));
         if (!proven.equals(relays)) {
             relays = proven;
             parts.core().accept(proven);
@@ -357,11 +358,11 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     }
 
     private void tellOfPeers(Plan current, Map<String, PeerHealth> healths) {
-        var now = new HashMap<Subject, LinkStates.Probed>();
+        var now = new HashMap<Subject, FlapDamping.Probed>();
         for (var peer : current.peers().values()) {
             now.put(
                     peer.peer(),
-                    new LinkStates.Probed(
+                    new FlapDamping.Probed(
                             Objects.requireNonNull(healths.get(peer.name())).health(),
                             distances.of(ways.of(current, peer).getFirst().target())));
         }
@@ -386,7 +387,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         if (!due.isEmpty()) {
             searches.want(
                     true,
-                    Searches.NEVER,
+                    DiagnosisQueue.NEVER,
                     () -> {
                         reasons.searching(due, now());
                         return () -> diagnosis.of(due, current);
@@ -420,7 +421,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
             searches.want(
                     connections.isUrgent(due.getFirst()),
                     connections.triedAt(due.getFirst()),
-                    () -> () -> Connections.unanswered(parts.pod(), due),
+                    () -> () -> TcpUdpProbe.unanswered(parts.pod(), due),
                     unanswered -> connections.found(due, unanswered, now()));
         }
     }
@@ -435,7 +436,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
                         sizes.trying(path, now());
                         var ofPods =
                                 ways.of(current, peer).stream().filter(ways::isOfPods).toList();
-                        return () -> SizeSearch.of(ways.ofNodes(current, peer), ofPods);
+                        return () -> PmtuSearch.of(ways.ofNodes(current, peer), ofPods);
                     },
                     found -> {
                         if (sizes.found(path, found, now())) {

@@ -3,10 +3,10 @@
 package io.selvedge.node.health;
 
 import io.selvedge.driver.Commands;
+import io.selvedge.driver.nft.NftQuotaAlarm;
 import io.selvedge.driver.nft.PacketTrace;
-import io.selvedge.driver.nft.Tripwire;
 import io.selvedge.node.status.Faults;
-import io.selvedge.plan.NodeDefaults;
+import io.selvedge.plan.HostConfig;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Names the chain of another that drops what a connector relays, which none of its own probes
- * shows. Runs after {@link Tripwire#UNRELAYED}, which has the edges' probes traced, for as long as
- * these are dropped.
+ * shows. Runs after {@link NftQuotaAlarm#UNRELAYED}, which has the edges' probes traced, for as
+ * long as these are dropped.
  */
 public record RelayTrace(Commands host, Faults faults) implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(RelayTrace.class);
@@ -60,12 +60,12 @@ public record RelayTrace(Commands host, Faults faults) implements Runnable {
 
     /** A worker's stands for all. */
     private static String devices(PacketTrace.Trail trail) {
-        return Stream.of(trail.entry(), trail.device()).allMatch(NodeDefaults.RELAY_DEVICE::equals)
-                ? NodeDefaults.RELAY_DEVICE
+        return Stream.of(trail.entry(), trail.device()).allMatch(HostConfig.RELAY_DEVICE::equals)
+                ? HostConfig.RELAY_DEVICE
                 : "ipsec*";
     }
 
     private static boolean isTunnel(@Nullable String device) {
-        return device != null && NodeDefaults.TUNNEL_DEVICES.contains(device);
+        return device != null && HostConfig.TUNNEL_DEVICES.contains(device);
     }
 }

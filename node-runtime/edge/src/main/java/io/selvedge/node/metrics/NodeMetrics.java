@@ -7,18 +7,18 @@ import io.selvedge.dns.resolve.DnsCounts;
 import io.selvedge.dns.resolve.Origin;
 import io.selvedge.dns.resolve.Upstreams;
 import io.selvedge.dns.server.NameServers;
-import io.selvedge.driver.nft.Count;
 import io.selvedge.driver.nft.Drops;
-import io.selvedge.fabric.gossip.Refusal;
+import io.selvedge.driver.nft.NftCounter;
 import io.selvedge.model.Cidr;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.status.Backlog;
-import io.selvedge.node.status.Naming;
+import io.selvedge.node.status.DnsServerState;
 import io.selvedge.node.status.OperationLedger;
-import io.selvedge.node.status.StatusBoard;
+import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.paths.Health;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
+import io.selvedge.replication.gossip.Refusal;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -43,14 +43,14 @@ import org.slf4j.LoggerFactory;
  * @param uptimes for how long each plane has run, by its name
  */
 public record NodeMetrics(
-        StatusBoard board,
+        StatusRegistry board,
         OperationLedger ledger,
         ProbeCounts probes,
         Drops drops,
         CertificateAges certificates,
         Supplier<SortedMap<String, Duration>> uptimes) {
     private static final Logger LOG = LoggerFactory.getLogger(NodeMetrics.class);
-    private static final Count NONE = new Count(0, 0);
+    private static final NftCounter NONE = new NftCounter(0, 0);
 
     /** Who sent packets to whom: nodes by their names, where they are known, and prefixes. */
     private record Ends(String from, String to) {}
@@ -127,8 +127,8 @@ public record NodeMetrics(
         ledger.entries().forEach((driver, entry) -> text.add(entry.count(), driver));
     }
 
-    private SortedMap<String, Count> dropped() {
-        var dropped = new TreeMap<String, Count>();
+    private SortedMap<String, NftCounter> dropped() {
+        var dropped = new TreeMap<String, NftCounter>();
         try {
             drops.read()
                     .forEach((counter, count) ->
@@ -183,7 +183,7 @@ public record NodeMetrics(
     }
 
     private void names(Exposition text) {
-        var served = board.naming() instanceof Naming.Served running ? running : null;
+        var served = board.naming() instanceof DnsServerState.Served running ? running : null;
         var counts = served == null ? new DnsCounts() : served.server().counts();
         text.family(Metric.DNS_RESPONSES_TOTAL);
         for (var origin : Origin.values()) {

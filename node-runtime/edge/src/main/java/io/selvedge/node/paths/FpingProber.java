@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
+import io.selvedge.driver.ChildProcess;
 import io.selvedge.driver.Commands;
-import io.selvedge.driver.Companion;
 import io.selvedge.model.IpAddress;
-import io.selvedge.paths.Proofs;
+import io.selvedge.paths.HealthProbeHistory;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -62,7 +62,7 @@ public final class FpingProber implements Prober {
     private final Use use;
     private final Commands commands;
     private final Listener listener;
-    private final Alertness alertness;
+    private final ProbeRate alertness;
     private final InstantSource wall;
     private final Runnable onAlert = this::wake;
     private SortedSet<IpAddress> watched = new TreeSet<>();
@@ -111,7 +111,7 @@ public final class FpingProber implements Prober {
         private List<String> fast(int periodMillis) {
             long periods = this == PATH ? 4 : 5;
             return List.of(
-                    "--count=" + Alertness.PROBES,
+                    "--count=" + ProbeRate.PROBES,
                     "--period=" + periodMillis,
                     "--timeout=" + Math.clamp(periods * periodMillis, 500, 7_500));
         }
@@ -142,7 +142,7 @@ public final class FpingProber implements Prober {
             int tos,
             Use use,
             Listener listener,
-            Alertness alertness) {
+            ProbeRate alertness) {
         this(commands, source, tos, use, listener, alertness, InstantSource.system());
     }
 
@@ -152,7 +152,7 @@ public final class FpingProber implements Prober {
             int tos,
             Use use,
             Listener listener,
-            Alertness alertness,
+            ProbeRate alertness,
             InstantSource wall) {
         this.commands = commands;
         this.source = source;
@@ -231,7 +231,7 @@ public final class FpingProber implements Prober {
         private final Thread thread;
         private volatile boolean ended;
         private volatile boolean woken;
-        private volatile @Nullable Companion process;
+        private volatile @Nullable ChildProcess process;
         private volatile long heard;
 
         Run(List<IpAddress> all, List<IpAddress> calmly, Set<IpAddress> doubted) {
@@ -286,7 +286,7 @@ public final class FpingProber implements Prober {
         private boolean isUndecided(IpAddress address) {
             boolean undecided =
                     answers.containsKey(address)
-                            || lost.getOrDefault(address, 0) < Proofs.MISSED_DEAD;
+                            || lost.getOrDefault(address, 0) < HealthProbeHistory.MISSED_DEAD;
             return undecided && prolonged.add(address);
         }
 
@@ -310,8 +310,8 @@ public final class FpingProber implements Prober {
         private boolean read(List<String> pace, List<IpAddress> addresses, boolean hurries) {
             boolean spoke = false;
             told.clear();
-            var clock = new SetClock(wall);
-            try (var started = Companion.start(commands, command(pace, addresses))) {
+            var clock = new ClockStepDetector(wall);
+            try (var started = ChildProcess.start(commands, command(pace, addresses))) {
                 process = started;
                 heard = System.nanoTime();
                 Thread.ofVirtual().name("prober-watch").start(() -> watch(started, clock));
@@ -336,7 +336,7 @@ public final class FpingProber implements Prober {
             }
         }
 
-        private void watch(Companion started, SetClock clock) {
+        private void watch(ChildProcess started, ClockStepDetector clock) {
             while (started.equals(process)) {
                 LockSupport.parkNanos(MUTE_NANOS / 10);
                 boolean mute = System.nanoTime() - heard > MUTE_NANOS;

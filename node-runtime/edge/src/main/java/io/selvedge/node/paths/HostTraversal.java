@@ -4,11 +4,11 @@ package io.selvedge.node.paths;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.status.Faults;
-import io.selvedge.paths.Errands;
-import io.selvedge.paths.Knock;
-import io.selvedge.paths.Reflection;
+import io.selvedge.paths.IkeProbe;
+import io.selvedge.paths.NatTraversalActions;
+import io.selvedge.paths.StunResult;
+import io.selvedge.plan.HostConfig;
 import io.selvedge.plan.IpsecResource;
-import io.selvedge.plan.NodeDefaults;
 import io.selvedge.plan.OverTcp;
 import java.io.IOException;
 import java.util.HashMap;
@@ -21,14 +21,14 @@ import org.jspecify.annotations.Nullable;
 public final class HostTraversal implements Traversal {
 
     private final int stunPort;
-    private final Consumer<Reflection> reflected;
+    private final Consumer<StunResult> reflected;
     private final Faults faults;
     private final StunServer stun;
-    private final Map<Knock, LoopbackDoor> doors = new HashMap<>();
+    private final Map<IkeProbe, TcpEncapClient> doors = new HashMap<>();
     private @Nullable SharedPort shared;
     private boolean wanted;
     private Set<IpAddress> uplinks = Set.of();
-    private @Nullable TcpEntrance entrance;
+    private @Nullable TcpEncapServer entrance;
 
     /**
      * Opens nothing yet.
@@ -37,7 +37,7 @@ public final class HostTraversal implements Traversal {
      * @param reflected told by any thread
      * @param faults told of a port that cannot be had
      */
-    public HostTraversal(int stunPort, Consumer<Reflection> reflected, Faults faults) {
+    public HostTraversal(int stunPort, Consumer<StunResult> reflected, Faults faults) {
         this.stunPort = stunPort;
         this.reflected = reflected;
         this.faults = faults;
@@ -45,11 +45,11 @@ public final class HostTraversal implements Traversal {
     }
 
     @Override
-    public void keep(Errands errands) {
+    public void keep(NatTraversalActions errands) {
         stun.answer(errands.askers());
         if (!uplinks.equals(errands.uplinks())) {
             uplinks = errands.uplinks();
-            doors.values().forEach(LoopbackDoor::endStreams);
+            doors.values().forEach(TcpEncapClient::endStreams);
         }
         attempt("doors", "UDP port %d of loopback", OverTcp.PORT, () -> keep(errands.doors()));
         attempt(
@@ -57,7 +57,7 @@ public final class HostTraversal implements Traversal {
                 "TCP port %d, the Fabric's connectorTCPPort,",
                 errands.tcpPort(),
                 () -> listen(errands.tcpPort()));
-        attempt("holes", "UDP port %d", NodeDefaults.STAND_IN_PORT, () -> send(errands));
+        attempt("holes", "UDP port %d", HostConfig.STAND_IN_PORT, () -> send(errands));
     }
 
     private interface Opening {
@@ -78,11 +78,11 @@ public final class HostTraversal implements Traversal {
         }
     }
 
-    private void send(Errands errands) throws IOException {
+    private void send(NatTraversalActions errands) throws IOException {
         if (shared == null
                 && (wanted || !errands.punches().isEmpty() || !errands.reflectors().isEmpty())) {
             wanted = true;
-            shared = new SharedPort(NodeDefaults.STAND_IN_PORT, reflected);
+            shared = new SharedPort(HostConfig.STAND_IN_PORT, reflected);
         }
         if (shared != null) {
             errands.punches().forEach(shared::punch);
@@ -92,7 +92,7 @@ public final class HostTraversal implements Traversal {
         }
     }
 
-    private void keep(Map<Knock, Knock> wanted) throws IOException {
+    private void keep(Map<IkeProbe, IkeProbe> wanted) throws IOException {
         Map.copyOf(doors)
                 .forEach((at, door) -> {
                     if (!door.leadsTo(wanted.get(at))) {
@@ -102,7 +102,7 @@ public final class HostTraversal implements Traversal {
                 });
         for (var door : wanted.entrySet()) {
             if (!doors.containsKey(door.getKey())) {
-                doors.put(door.getKey(), new LoopbackDoor(door.getKey(), door.getValue()));
+                doors.put(door.getKey(), new TcpEncapClient(door.getKey(), door.getValue()));
             }
         }
     }
@@ -113,14 +113,14 @@ public final class HostTraversal implements Traversal {
             entrance = null;
         }
         if (entrance == null && port != 0) {
-            entrance = new TcpEntrance(port, IpsecResource.Connection.NAT_PORT);
+            entrance = new TcpEncapServer(port, IpsecResource.Connection.NAT_PORT);
         }
     }
 
     @Override
     public void close() {
         stun.close();
-        doors.values().forEach(LoopbackDoor::close);
+        doors.values().forEach(TcpEncapClient::close);
         UdpChannels.close(entrance);
         UdpChannels.close(shared);
     }

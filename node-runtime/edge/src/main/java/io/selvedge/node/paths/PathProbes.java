@@ -3,10 +3,10 @@
 package io.selvedge.node.paths;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.paths.Knock;
+import io.selvedge.paths.IkeProbe;
+import io.selvedge.paths.PathDecision;
 import io.selvedge.paths.PathLogic;
 import io.selvedge.paths.ProbeLog;
-import io.selvedge.paths.Steps;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.PeerPlan.Daemon;
@@ -23,29 +23,29 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The probes and knocks that a {@link PathLogic} wants, of whose answers it is told. Used by the
- * thread of its {@link PathKeeper}.
+ * thread of its {@link PathController}.
  */
 final class PathProbes implements AutoCloseable {
     /** Knocks at a door in a second: one of two is answered soon, also where much is lost. */
     private static final int KNOCKS = 2;
 
-    private final PathKeeper.Parts parts;
+    private final PathController.Parts parts;
     private final PathLogic logic;
     private final ProbeLog log;
     private final LongSupplier millis;
     private final Consumer<BooleanSupplier> mailbox;
-    private final Knocker knocker;
+    private final IkeProber knocker;
     private @Nullable Plan plan;
     private @Nullable Prober relayProber;
     private @Nullable Prober directProber;
     private @Nullable Prober watcher;
-    private SortedSet<Knock> knocks = new TreeSet<>();
+    private SortedSet<IkeProbe> knocks = new TreeSet<>();
     private SortedSet<IpAddress> silent = new TreeSet<>();
     private SortedSet<IpAddress> asked = new TreeSet<>();
     private int answers;
 
     PathProbes(
-            PathKeeper.Parts parts,
+            PathController.Parts parts,
             PathLogic logic,
             ProbeLog log,
             LongSupplier millis,
@@ -94,7 +94,7 @@ final class PathProbes implements AutoCloseable {
     }
 
     /** A tunnel that answers nothing is asked for answers, in it and beside it. */
-    void suspect(Steps steps, Plan current) {
+    void suspect(PathDecision steps, Plan current) {
         steps.knocks().stream().filter(door -> !knocks.contains(door)).forEach(this::knock);
         knocks = steps.knocks();
         var own = current.ownAddress();
@@ -132,14 +132,14 @@ final class PathProbes implements AutoCloseable {
         relayProber.watch(peers.isEmpty() ? doubtful : relays, doubtful);
     }
 
-    private void knock(Knock door) {
+    private void knock(IkeProbe door) {
         for (int i = 0; i < KNOCKS; i++) {
             knocker.knock(door);
         }
     }
 
     /** The next look makes of it what is to be made. */
-    private boolean answered(Knock door) {
+    private boolean answered(IkeProbe door) {
         logic.answered(door, millis.getAsLong());
         return false;
     }

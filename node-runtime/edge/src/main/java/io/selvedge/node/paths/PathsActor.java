@@ -13,7 +13,7 @@ import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
-import io.selvedge.node.status.StatusBoard;
+import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.plan.Plan;
 import java.io.IOException;
@@ -24,7 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The shell around {@link PathKeeper}: lets it look on every event of the IKE daemon, on every
+ * The shell around {@link PathController}: lets it look on every event of the IKE daemon, on every
  * answer of a probe that may change something, and every second. Runs on a thread of its own, with
  * an IPsec backend of its own.
  */
@@ -61,11 +61,11 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
     private record Tick() implements Command {}
 
     private final ActorRef<Command> self;
-    private final PathKeeper keeper;
-    private final StatusBoard board;
+    private final PathController keeper;
+    private final StatusRegistry board;
     private final BooleanSupplier busy;
     private final boolean connector;
-    private final LookPace pace = new LookPace();
+    private final SaPollThrottle pace = new SaPollThrottle();
 
     /** Whether a look waits in the mailbox: however much happens, one is enough. */
     private final AtomicBoolean due = new AtomicBoolean();
@@ -73,8 +73,8 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
     private PathsActor(
             ActorContext<Command> context,
             TimerScheduler<Command> timers,
-            PathKeeper.Parts parts,
-            StatusBoard board,
+            PathController.Parts parts,
+            StatusRegistry board,
             BooleanSupplier busy) {
         super(context);
         this.board = board;
@@ -82,7 +82,9 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
         this.connector = parts.direct() == null;
         timers.startTimerWithFixedDelay(new Tick(), TICK);
         self = context.getSelf();
-        keeper = new PathKeeper(parts, PathsActor::millis, task -> self.tell(new Answered(task)));
+        keeper =
+                new PathController(
+                        parts, PathsActor::millis, task -> self.tell(new Answered(task)));
         parts.relay().onChange(this::lookSoon);
         if (parts.direct() != null) {
             parts.direct().onChange(this::lookSoon);
@@ -95,7 +97,7 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
      * @param busy whether the machine has more to do than it can: then one a second has to do
      */
     public static Behavior<Command> create(
-            PathKeeper.Parts parts, StatusBoard board, BooleanSupplier busy) {
+            PathController.Parts parts, StatusRegistry board, BooleanSupplier busy) {
         return Behaviors.setup(context ->
                 Behaviors.withTimers(
                         timers -> new PathsActor(context, timers, parts, board, busy)));
@@ -187,7 +189,7 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
         long standing =
                 paths.values().stream().filter(path -> path.state() == PeerPath.State.UP).count();
         pace.looked(connector ? standing : 0, begun, millis());
-        board.leave(new StatusBoard.Paths(paths, seen && standing == paths.size()));
+        board.leave(new StatusRegistry.Paths(paths, seen && standing == paths.size()));
         return this;
     }
 

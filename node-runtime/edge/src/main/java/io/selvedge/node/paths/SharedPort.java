@@ -4,9 +4,9 @@ package io.selvedge.node.paths;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
-import io.selvedge.paths.Knock;
-import io.selvedge.paths.Reflection;
-import io.selvedge.plan.NodeDefaults;
+import io.selvedge.paths.IkeProbe;
+import io.selvedge.paths.StunResult;
+import io.selvedge.plan.HostConfig;
 import io.selvedge.socket.DatagramListener;
 import java.io.Closeable;
 import java.io.IOException;
@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Sends as if from the port of the direct tunnels' daemon, so that a NAT takes the datagrams for
  * the daemon's own. That shares its socket with nobody: our filter turns {@link
- * NodeDefaults#STAND_IN_PORT} into its port, and back for the answers. Used by one thread.
+ * HostConfig#STAND_IN_PORT} into its port, and back for the answers. Used by one thread.
  */
 final class SharedPort implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(SharedPort.class);
@@ -41,7 +41,7 @@ final class SharedPort implements Closeable {
     /**
      * @param told of each answer, by a thread of its own
      */
-    SharedPort(int port, Consumer<Reflection> told) throws IOException {
+    SharedPort(int port, Consumer<StunResult> told) throws IOException {
         this.channel = UdpChannels.bound(new InetSocketAddress(port));
         DatagramListener.start(
                 channel,
@@ -61,7 +61,7 @@ final class SharedPort implements Closeable {
     }
 
     /** Opens the NAT before this node for what comes from there. */
-    void punch(Knock to) {
+    void punch(IkeProbe to) {
         send(ByteBuffer.wrap(KEEPALIVE), to);
     }
 
@@ -72,11 +72,11 @@ final class SharedPort implements Closeable {
             var id = new byte[StunMessage.ID_SIZE];
             random.nextBytes(id);
             awaited.put(reflector, Bytes.of(id));
-            send(StunMessage.request(id), new Knock(reflector, port));
+            send(StunMessage.request(id), new IkeProbe(reflector, port));
         }
     }
 
-    private void send(ByteBuffer datagram, Knock to) {
+    private void send(ByteBuffer datagram, IkeProbe to) {
         try {
             channel.send(datagram, UdpChannels.of(to));
         } catch (IOException cut) {

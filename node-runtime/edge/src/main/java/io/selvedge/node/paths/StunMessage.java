@@ -3,7 +3,7 @@
 package io.selvedge.node.paths;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.paths.Reflection;
+import io.selvedge.paths.StunResult;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -57,7 +57,7 @@ final class StunMessage {
     }
 
     /** What the answer to the request of this id says; null for anything else. */
-    static @Nullable Reflection read(byte[] answer, byte[] id, IpAddress reflector) {
+    static @Nullable StunResult read(byte[] answer, byte[] id, IpAddress reflector) {
         if (!is(SUCCESS, answer) || !Arrays.equals(answer, ID_AT, HEADER, id, 0, ID_SIZE)) {
             return null;
         }
@@ -71,7 +71,7 @@ final class StunMessage {
                     && port != 0) {
                 var address =
                         ByteBuffer.allocate(Integer.BYTES).putInt(bytes.getInt(at + 8) ^ COOKIE);
-                return new Reflection(reflector, IpAddress.of(address.array()), port);
+                return new StunResult(reflector, IpAddress.of(address.array()), port);
             }
         }
         return null;

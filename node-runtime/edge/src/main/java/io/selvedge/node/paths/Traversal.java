@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
-import io.selvedge.paths.Errands;
+import io.selvedge.paths.NatTraversalActions;
 
 /** What a node does outside of its tunnels, so that they come to stand. Used by one thread. */
 @FunctionalInterface
@@ -11,7 +11,7 @@ public interface Traversal extends AutoCloseable {
      * Does what is to be done now, and keeps what is to stand; what fails is tried at the next
      * call.
      */
-    void keep(Errands errands);
+    void keep(NatTraversalActions errands);
 
     @Override
     default void close() {}

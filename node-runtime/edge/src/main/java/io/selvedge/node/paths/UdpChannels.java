@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
-import io.selvedge.paths.Knock;
+import io.selvedge.paths.IkeProbe;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -28,7 +28,7 @@ final class UdpChannels {
         }
     }
 
-    static InetSocketAddress of(Knock place) {
+    static InetSocketAddress of(IkeProbe place) {
         return new InetSocketAddress(place.address().toInetAddress(), place.port());
     }
 

@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.renewal;
 
-import io.selvedge.fabric.record.RecordVerifier;
-import io.selvedge.fabric.record.Sha256;
-import io.selvedge.fabric.record.Signer;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordKey;
 import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.pki.Certificates;
+import io.selvedge.replication.record.RecordVerifier;
+import io.selvedge.replication.record.Sha256;
+import io.selvedge.replication.record.Signer;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
 import java.util.List;

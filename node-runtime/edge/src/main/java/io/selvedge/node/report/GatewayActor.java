@@ -7,15 +7,15 @@ import akka.actor.typed.javadsl.AbstractBehavior;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
-import io.selvedge.fabric.record.Envelope;
-import io.selvedge.fabric.record.Signer;
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Hlc;
 import io.selvedge.model.Subject;
 import io.selvedge.node.status.SteadyClock;
+import io.selvedge.replication.record.Envelope;
+import io.selvedge.replication.record.Signer;
+import io.selvedge.replication.trust.View;
 import io.selvedge.report.HybridClock;
-import io.selvedge.report.JournalShare;
-import io.selvedge.report.JournalShares;
+import io.selvedge.report.JournalQuota;
+import io.selvedge.report.JournalQuotas;
 import io.selvedge.report.Receipt;
 import io.selvedge.wire.ReportMessage;
 import io.selvedge.wire.ReportMessageCodec;
@@ -60,7 +60,7 @@ public final class GatewayActor extends AbstractBehavior<GatewayActor.Command> {
 
     private record Answered(
             Arrived arrived,
-            @Nullable JournalShare share,
+            @Nullable JournalQuota share,
             @Nullable Receipt receipt,
             @Nullable Throwable failure)
             implements Command {}
@@ -69,7 +69,7 @@ public final class GatewayActor extends AbstractBehavior<GatewayActor.Command> {
     private final ReportSink sink;
     private final InstantSource wall;
     private final ReportRates rates = new ReportRates();
-    private final JournalShares shares = new JournalShares();
+    private final JournalQuotas shares = new JournalQuotas();
     private HybridClock clock = new HybridClock(Hlc.ZERO);
     private @Nullable View view;
     private @Nullable Instant failed;
@@ -125,7 +125,7 @@ public final class GatewayActor extends AbstractBehavior<GatewayActor.Command> {
     }
 
     /** Null for this node itself. */
-    private @Nullable JournalShare share(View believed, Subject node) {
+    private @Nullable JournalQuota share(View believed, Subject node) {
         var grant = believed.grant(node);
         if (grant == null || !grant.payload().isHub()) {
             return shares.of(node);

@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.report;
 
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.Subject;
+import io.selvedge.replication.trust.View;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;

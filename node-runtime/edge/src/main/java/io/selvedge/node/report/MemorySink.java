@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.report;
 
-import io.selvedge.model.Reported;
 import io.selvedge.model.Subject;
+import io.selvedge.model.TimestampedReport;
 import io.selvedge.report.Inbox;
 import io.selvedge.report.Receipt;
 import io.selvedge.wire.ReportMessage;
@@ -27,7 +27,8 @@ public final class MemorySink implements ReportSink {
         Subject node();
     }
 
-    public record Entry(Subject node, long epoch, long number, Reported what) implements Journal {}
+    public record Entry(Subject node, long epoch, long number, TimestampedReport what)
+            implements Journal {}
 
     public record Missed(Subject node, long epoch, Inbox.Missing missing) implements Journal {}
 

@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.report;
 
-import io.selvedge.fabric.node.SenderRates;
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Subject;
 import io.selvedge.node.status.SteadyClock;
+import io.selvedge.replication.node.SenderRateLimiter;
+import io.selvedge.replication.trust.View;
 
 /**
  * What a node may report in the long run; it keeps the rest on its own disk. Each message is a
@@ -18,8 +18,9 @@ final class ReportRates {
 
     static final long BURST = 4 * 1024 * 1024;
 
-    private final SenderRates<Subject> ofEdges = new SenderRates<>(PER_SECOND / 8, BURST / 2);
-    private final SenderRates<Subject> ofOthers = new SenderRates<>(PER_SECOND, BURST);
+    private final SenderRateLimiter<Subject> ofEdges =
+            new SenderRateLimiter<>(PER_SECOND / 8, BURST / 2);
+    private final SenderRateLimiter<Subject> ofOthers = new SenderRateLimiter<>(PER_SECOND, BURST);
 
     /** Whether so many bytes may be looked at; if so, they count. */
     boolean take(View view, Subject from, int bytes) {

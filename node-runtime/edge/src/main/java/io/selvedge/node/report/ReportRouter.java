@@ -2,11 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.report;
 
-import io.selvedge.fabric.gossip.HubAllowances;
-import io.selvedge.fabric.node.SenderRates;
-import io.selvedge.fabric.record.Envelope;
-import io.selvedge.fabric.record.RecordVerifier;
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
@@ -14,7 +9,12 @@ import io.selvedge.model.RecordKey;
 import io.selvedge.model.Subject;
 import io.selvedge.node.status.Backlog;
 import io.selvedge.node.status.SteadyClock;
-import io.selvedge.report.JournalShare;
+import io.selvedge.replication.gossip.HubReportLimiter;
+import io.selvedge.replication.node.SenderRateLimiter;
+import io.selvedge.replication.record.Envelope;
+import io.selvedge.replication.record.RecordVerifier;
+import io.selvedge.replication.trust.View;
+import io.selvedge.report.JournalQuota;
 import io.selvedge.wire.MalformedRecord;
 import io.selvedge.wire.ReportMessage;
 import io.selvedge.wire.ReportMessageCodec;
@@ -39,10 +39,11 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
     private final Room toGateway = new Room();
     private final RecordVerifier verifier = new RecordVerifier();
     private final ReportRates rates = new ReportRates();
-    private final SenderRates<Subject> shares =
-            SenderRates.counting(JournalShare.MESSAGES_PER_SECOND, JournalShare.MESSAGES_AT_ONCE);
-    private final HubAllowances hubs =
-            new HubAllowances(JournalShare.MESSAGES_PER_SECOND, JournalShare.MESSAGES_AT_ONCE);
+    private final SenderRateLimiter<Subject> shares =
+            SenderRateLimiter.counting(
+                    JournalQuota.MESSAGES_PER_SECOND, JournalQuota.MESSAGES_AT_ONCE);
+    private final HubReportLimiter hubs =
+            new HubReportLimiter(JournalQuota.MESSAGES_PER_SECOND, JournalQuota.MESSAGES_AT_ONCE);
     private final Subject self;
     private final Supplier<@Nullable View> view;
     private final Receiver receiver;

@@ -13,15 +13,15 @@ import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.selvedge.disk.Disk;
-import io.selvedge.fabric.record.Envelope;
-import io.selvedge.fabric.record.Signer;
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Cause;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Report;
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeInput;
-import io.selvedge.node.status.StatusBoard;
+import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.replication.record.Envelope;
+import io.selvedge.replication.record.Signer;
+import io.selvedge.replication.trust.View;
 import io.selvedge.report.Outbox;
 import io.selvedge.report.OutboxSettings;
 import io.selvedge.wire.ReportMessage;
@@ -91,11 +91,11 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
             Signer signer,
             Disk disk,
             OutboxSettings settings,
-            Intake intake,
+            ReportQueue intake,
             Refusals refusals,
             Transport.Opener transports,
             @Nullable ReportSink sink,
-            StatusBoard board,
+            StatusRegistry board,
             Consumer<NodeInput> core,
             InstantSource wall,
             long nonce) {}
@@ -104,7 +104,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
     private final OutboxFile file;
     private final Outbox outbox;
     private final Gateways gateways;
-    private final FabricTime time;
+    private final ClockSkewCheck time;
     private final @Nullable ActorRef<GatewayActor.Command> gateway;
     private volatile @Nullable Transport transport; // the transport's threads ask for it, too
     private volatile @Nullable View view; // as above
@@ -128,7 +128,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
                         parts.wall().instant(),
                         parts.nonce(),
                         parts.settings());
-        this.time = new FabricTime(outbox.time(), millis());
+        this.time = new ClockSkewCheck(outbox.time(), millis());
         if (found.broken()) {
             parts.board().faults().say(OUTBOX, BROKEN);
         }
@@ -299,7 +299,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
     }
 
     private void leaveStatus() {
-        parts.board().leave(new StatusBoard.Reports(outbox.status(), failure));
+        parts.board().leave(new StatusRegistry.Reports(outbox.status(), failure));
     }
 
     private Behavior<Command> release() throws IOException {

@@ -15,7 +15,7 @@ import io.selvedge.driver.ServiceTable;
 import io.selvedge.node.core.NodeEffect;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.status.OperationLedger;
-import io.selvedge.node.status.StatusBoard;
+import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.plan.service.ServiceFacts;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -26,8 +26,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The shell of the {@link ServiceKeeper}. It has a thread of its own, so that no endpoint waits for
- * a pass over the machine; of news that came meanwhile it takes the last.
+ * The shell of the {@link ServiceController}. It has a thread of its own, so that no endpoint waits
+ * for a pass over the machine; of news that came meanwhile it takes the last.
  */
 public final class ServicesActor extends AbstractBehavior<ServicesActor.Command> {
     /** For what another does in several steps, and between two repairs of what it keeps undoing. */
@@ -65,14 +65,14 @@ public final class ServicesActor extends AbstractBehavior<ServicesActor.Command>
             PodSource pods,
             Path leases,
             OperationLedger ledger,
-            StatusBoard board,
+            StatusRegistry board,
             Consumer<NodeInput> core,
             Consumer<ServiceFacts> names) {}
 
     private final TimerScheduler<Command> timers;
     private final Parts parts;
     private final ServiceTable table;
-    private final ServiceKeeper keeper;
+    private final ServiceController keeper;
     private final AtomicBoolean touched = new AtomicBoolean();
     private @Nullable PodWatch watch;
     private boolean due;
@@ -92,8 +92,8 @@ public final class ServicesActor extends AbstractBehavior<ServicesActor.Command>
                             }
                         });
         this.keeper =
-                new ServiceKeeper(
-                        new ServiceKeeper.Parts(
+                new ServiceController(
+                        new ServiceController.Parts(
                                 parts.rules(),
                                 table,
                                 parts.ledger(),
@@ -143,9 +143,9 @@ public final class ServicesActor extends AbstractBehavior<ServicesActor.Command>
 
     private Behavior<Command> onLook() {
         due = false;
-        parts.board().heartbeats().beat(ServiceKeeper.PART);
+        parts.board().heartbeats().beat(ServiceController.PART);
         timers.startSingleTimer(new Look(), Duration.ofMillis(keeper.look()));
-        parts.board().heartbeats().rest(ServiceKeeper.PART);
+        parts.board().heartbeats().rest(ServiceController.PART);
         if (watch == null && keeper.isServing()) {
             var self = getContext().getSelf();
             watch =
@@ -159,8 +159,8 @@ public final class ServicesActor extends AbstractBehavior<ServicesActor.Command>
     }
 
     private Behavior<Command> onFailure() {
-        parts.board().heartbeats().rest(ServiceKeeper.PART);
-        parts.board().faults().say(ServiceKeeper.PART, "a bug, which the log shows");
+        parts.board().heartbeats().rest(ServiceController.PART);
+        parts.board().faults().say(ServiceController.PART, "a bug, which the log shows");
         return stop();
     }
 

@@ -2,17 +2,17 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.settings;
 
-import io.selvedge.fabric.record.RecordSigner;
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.trust.View;
 import io.selvedge.file.BoundedFile;
 import io.selvedge.file.SecretFile;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.Subject;
-import io.selvedge.node.store.RecordsFile;
+import io.selvedge.node.store.RecordBundleFile;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.pki.RecordKeys;
+import io.selvedge.replication.record.RecordSigner;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,7 +45,7 @@ public record Identity(
                         BoundedFile.text(present(enrolment, "root.pub"), SecretFile.KEY_MAX)
                                 .strip());
         var keys = RecordKeys.fromPem(SecretFile.text(present(enrolment, "record.key")));
-        var records = RecordsFile.read(enrolment.resolve("records"));
+        var records = RecordBundleFile.read(enrolment.resolve("records"));
         var said = records.stream().flatMap(record -> record.statement().stream()).toList();
         var believed = View.of(said, root);
         var self = believed.writerOf(keys.recordKey());

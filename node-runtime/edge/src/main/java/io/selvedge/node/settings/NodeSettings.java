@@ -7,7 +7,7 @@ import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.Role;
-import io.selvedge.plan.NodeDefaults;
+import io.selvedge.plan.HostConfig;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -143,10 +143,10 @@ public record NodeSettings(
     }
 
     /** What a node with these roles takes from its settings for its plan. */
-    public NodeDefaults defaults(Set<Role> roles) {
-        return new NodeDefaults(
-                NodeDefaults.RELAY_DEVICE,
-                NodeDefaults.DIRECT_DEVICE,
+    public HostConfig defaults(Set<Role> roles) {
+        return new HostConfig(
+                HostConfig.RELAY_DEVICE,
+                HostConfig.DIRECT_DEVICE,
                 ownDevice,
                 cniBridge,
                 controlPort,
@@ -173,8 +173,8 @@ public record NodeSettings(
 
     /** The devices that Selvedge makes: what is on them is no underlay. */
     public Set<String> ownDevices() {
-        var devices = new HashSet<>(NodeDefaults.TUNNEL_DEVICES);
-        devices.addAll(List.of(ownDevice, cniBridge, NodeDefaults.BESIDE_CALICO));
+        var devices = new HashSet<>(HostConfig.TUNNEL_DEVICES);
+        devices.addAll(List.of(ownDevice, cniBridge, HostConfig.BESIDE_CALICO));
         return Set.copyOf(devices);
     }
 

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.status;
 
-import io.selvedge.paths.Association;
 import io.selvedge.paths.Health;
-import io.selvedge.paths.Observed;
+import io.selvedge.paths.IkeSa;
+import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.plan.Plan;
@@ -90,7 +90,7 @@ public final class FlightRecorder {
     }
 
     /** Notes what a look at the paths has shown, and forgets who is planned no more. */
-    public synchronized void see(Plan plan, Observed observed, Map<String, PeerPath> paths) {
+    public synchronized void see(Plan plan, ObservedPaths observed, Map<String, PeerPath> paths) {
         long now = millis.getAsLong();
         tapes.keySet().retainAll(paths.keySet());
         for (var peer : plan.peers().values()) {
@@ -162,7 +162,7 @@ public final class FlightRecorder {
         return tapes.computeIfAbsent(peer, _ -> new Tape());
     }
 
-    private static void sample(Tape tape, List<Association> associations, long now) {
+    private static void sample(Tape tape, List<IkeSa> associations, long now) {
         var children =
                 associations.stream()
                         .flatMap(each ->
@@ -172,8 +172,8 @@ public final class FlightRecorder {
             tape.samples.add(
                     new Sample(
                             now,
-                            children.stream().mapToLong(Association.Child::packetsIn).sum(),
-                            children.stream().mapToLong(Association.Child::packetsOut).sum()));
+                            children.stream().mapToLong(IkeSa.Child::packetsIn).sum(),
+                            children.stream().mapToLong(IkeSa.Child::packetsOut).sum()));
         }
         if (tape.samples.size() > SAMPLES) {
             tape.samples.removeFirst();
@@ -184,7 +184,7 @@ public final class FlightRecorder {
         return path.way() == PeerPath.Way.DIRECT || path.way() == PeerPath.Way.LAN;
     }
 
-    private static String words(PeerPath path, List<Association> associations) {
+    private static String words(PeerPath path, List<IkeSa> associations) {
         var words = new StringBuilder("path: ").append(lower(path.way()));
         if (path.course().relay() != null) {
             words.append(" by ").append(path.course().relay());

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.store;
 
-import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.model.Bytes;
+import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.wire.MalformedRecord;
 import io.selvedge.wire.RecordCodec;
 import java.nio.ByteBuffer;

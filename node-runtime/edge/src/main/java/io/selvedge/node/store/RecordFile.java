@@ -4,9 +4,9 @@ package io.selvedge.node.store;
 
 import io.selvedge.disk.Disk;
 import io.selvedge.disk.FolderDisk;
-import io.selvedge.fabric.index.RecordBodies;
-import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.model.Bytes;
+import io.selvedge.replication.index.RecordBodies;
+import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.wire.MalformedRecord;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -73,7 +73,8 @@ public final class RecordFile implements RecordBodies, AutoCloseable {
         }
     }
 
-    private RecordFile(Disk disk, StoreFiles files, StoreReading reading, Found found, long floor) {
+    private RecordFile(
+            Disk disk, StoreFiles files, StoreRecovery reading, Found found, long floor) {
         this.disk = disk;
         this.files = files;
         this.index = reading.index();
@@ -108,7 +109,7 @@ public final class RecordFile implements RecordBodies, AutoCloseable {
         disk.lock();
         try {
             var known = StoreKey.read(disk);
-            var reading = StoreReading.of(disk, known, verifier);
+            var reading = StoreRecovery.of(disk, known, verifier);
             var key = known == null ? StoreKey.mint(disk, random) : known;
             return new StoreRepair(disk, key, reading).open(floor);
         } catch (IOException | RuntimeException notOpened) {
@@ -129,8 +130,8 @@ public final class RecordFile implements RecordBodies, AutoCloseable {
         }
         var disk = FolderDisk.at(folder);
         for (int attempt = 0; attempt < PEEKS_MAX; attempt++) {
-            var reading = StoreReading.of(disk, StoreKey.read(disk), verifier);
-            if (StoreReading.generation(disk) == reading.generation()) {
+            var reading = StoreRecovery.of(disk, StoreKey.read(disk), verifier);
+            if (StoreRecovery.generation(disk) == reading.generation()) {
                 return reading.records();
             }
         }
@@ -138,7 +139,7 @@ public final class RecordFile implements RecordBodies, AutoCloseable {
     }
 
     static RecordFile of(
-            Disk disk, StoreFiles files, StoreReading reading, Found found, long floor) {
+            Disk disk, StoreFiles files, StoreRecovery reading, Found found, long floor) {
         return new RecordFile(disk, files, reading, found, floor);
     }
 

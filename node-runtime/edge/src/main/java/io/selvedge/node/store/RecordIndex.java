@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.store;
 
-import io.selvedge.fabric.index.RecordSet.Merged;
-import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Version;
+import io.selvedge.replication.index.RecordSet.Merged;
+import io.selvedge.replication.record.SignedRecord;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
@@ -17,8 +17,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which records rest where: what a {@link io.selvedge.fabric.index.RecordSet} would hold of them,
- * without their bodies.
+ * Which records rest where: what a {@link io.selvedge.replication.index.RecordSet} would hold of
+ * them, without their bodies.
  */
 final class RecordIndex {
     private final LinkedHashMap<Bytes, Held> byHash = new LinkedHashMap<>();
@@ -28,7 +28,9 @@ final class RecordIndex {
     /** A record that rests: what merging needs of it, and its place. */
     record Held(Bytes hash, Bytes slot, Version version, FramePlace place) {}
 
-    /** What would become of a record, as {@link io.selvedge.fabric.index.RecordSet#judge} says. */
+    /**
+     * What would become of a record, as {@link io.selvedge.replication.index.RecordSet#judge} says.
+     */
     Merged judge(SignedRecord record) {
         var rivals = bySlot.getOrDefault(record.slotHash(), List.of());
         if (rivals.isEmpty()) {

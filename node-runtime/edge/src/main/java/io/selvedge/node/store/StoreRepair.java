@@ -17,10 +17,10 @@ final class StoreRepair {
     private static final Logger LOG = LoggerFactory.getLogger(StoreRepair.class);
 
     private final Disk disk;
-    private final StoreReading reading;
+    private final StoreRecovery reading;
     private final StoreFiles files;
 
-    StoreRepair(Disk disk, StoreKey key, StoreReading reading) {
+    StoreRepair(Disk disk, StoreKey key, StoreRecovery reading) {
         this.disk = disk;
         this.reading = reading;
         this.files =

@@ -6,13 +6,14 @@ import akka.actor.typed.Behavior;
 import akka.actor.typed.PostStop;
 import akka.actor.typed.javadsl.Behaviors;
 import io.selvedge.node.core.NodeInput;
-import io.selvedge.plan.WayOut;
+import io.selvedge.plan.UplinkChoice;
 import java.time.Duration;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets an {@link UplinkKeeper} look every second, and tells the core when the way out is another.
+ * Lets an {@link UplinkController} look every second, and tells the core when the way out is
+ * another.
  */
 public final class UplinksActor {
     private static final Duration ROUND = Duration.ofSeconds(1);
@@ -22,7 +23,7 @@ public final class UplinksActor {
 
     private UplinksActor() {}
 
-    public static Behavior<RoundOver> create(UplinkKeeper keeper, Consumer<NodeInput> core) {
+    public static Behavior<RoundOver> create(UplinkController keeper, Consumer<NodeInput> core) {
         return Behaviors.withTimers(timers -> {
             timers.startTimerWithFixedDelay(new RoundOver(), ROUND);
             return after(null, keeper, core);
@@ -30,7 +31,7 @@ public final class UplinksActor {
     }
 
     private static Behavior<RoundOver> after(
-            @Nullable WayOut told, UplinkKeeper keeper, Consumer<NodeInput> core) {
+            @Nullable UplinkChoice told, UplinkController keeper, Consumer<NodeInput> core) {
         return Behaviors.receive(RoundOver.class)
                 .onAnyMessage(_ -> {
                     var way = keeper.next();

@@ -9,8 +9,8 @@ import io.selvedge.driver.Driver;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.testing.NetworkNamespace;
+import io.selvedge.plan.HostConfig;
 import io.selvedge.plan.IpResource;
-import io.selvedge.plan.NodeDefaults;
 import java.io.IOException;
 import java.util.List;
 import java.util.TreeSet;
@@ -230,8 +230,8 @@ class IpDriverNetnsIT extends IpContract {
         var plan =
                 List.<IpResource>of(
                         new IpResource.Unreachable(all),
-                        new IpResource.RuleToMain(Cidr.parse(pods), NodeDefaults.FIRST_PRIORITY),
-                        new IpResource.RuleToMain(all, NodeDefaults.LAST_PRIORITY),
+                        new IpResource.RuleToMain(Cidr.parse(pods), HostConfig.FIRST_PRIORITY),
+                        new IpResource.RuleToMain(all, HostConfig.LAST_PRIORITY),
                         new IpResource.Precedence(all));
         var ip = "ip " + family + " ";
         var bare = node.exec(ip + "rule");

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.jvici.Message;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.paths.Association;
+import io.selvedge.paths.IkeSa;
 import java.time.Duration;
 import java.util.List;
 import java.util.SortedSet;
@@ -39,18 +39,18 @@ class AssociationReaderTest {
 
         assertThat(read(sa))
                 .isEqualTo(
-                        new Association(
+                        new IkeSa(
                                 7,
                                 "cloud1-00",
                                 "cloud1",
-                                Association.State.ESTABLISHED,
+                                IkeSa.State.ESTABLISHED,
                                 true,
                                 IpAddress.parse("10.9.0.1"),
                                 IpAddress.parse("10.9.0.2"),
                                 4500,
                                 Duration.ofSeconds(12),
                                 List.of(
-                                        new Association.Child(
+                                        new IkeSa.Child(
                                                 3,
                                                 cidrs("10.50.1.0/24"),
                                                 cidrs("10.50.2.0/24"),
@@ -72,10 +72,10 @@ class AssociationReaderTest {
                         .build();
 
         assertThat(read(sa))
-                .returns(Association.State.CONNECTING, Association::state)
-                .returns(IpAddress.parse("0.0.0.0"), Association::localAddress)
-                .returns(false, Association::initiator)
-                .returns(List.of(), Association::children);
+                .returns(IkeSa.State.CONNECTING, IkeSa::state)
+                .returns(IpAddress.parse("0.0.0.0"), IkeSa::localAddress)
+                .returns(false, IkeSa::initiator)
+                .returns(List.of(), IkeSa::children);
     }
 
     @ParameterizedTest
@@ -83,7 +83,7 @@ class AssociationReaderTest {
         "CREATED,CONNECTING", "PASSIVE,CONNECTING", "REKEYING,ESTABLISHED",
         "REKEYED,ENDING", "DELETING,ENDING", "DESTROYING,ENDING"
     })
-    void mapsEveryStateOfTheDaemon(String word, Association.State state) {
+    void mapsEveryStateOfTheDaemon(String word, IkeSa.State state) {
         assertThat(read(Message.builder().put("state", word).build()).state()).isEqualTo(state);
     }
 
@@ -105,7 +105,7 @@ class AssociationReaderTest {
 
         assertThat(read(sa).children())
                 .singleElement()
-                .returns(taken == null ? cidrs() : cidrs(taken), Association.Child::local);
+                .returns(taken == null ? cidrs() : cidrs(taken), IkeSa.Child::local);
     }
 
     private static SortedSet<Cidr> cidrs(String... texts) {
@@ -122,7 +122,7 @@ class AssociationReaderTest {
         assertThat(read(sa).children()).hasSize(1);
     }
 
-    private static Association read(Message sa) {
+    private static IkeSa read(Message sa) {
         return AssociationReader.read(Message.builder().section("cloud1-00", sa).build())
                 .getFirst();
     }

@@ -184,7 +184,7 @@ abstract class CharonContract extends IpsecBackendContract {
 
     @Test
     void q3_theLastOfThousandsWhoWaitIsFoundByItsPeer() throws IOException {
-        int crowd = AnyAddress.ALIKE * AnyAddress.RANK_MAX;
+        int crowd = WildcardAddress.ALIKE * WildcardAddress.RANK_MAX;
         try (var vici = new ViciClient(rightCharon.socket(), Duration.ofSeconds(5))) {
             for (int i = 0; i < crowd; i++) {
                 vici.call("load-conn", waiting("other" + i));

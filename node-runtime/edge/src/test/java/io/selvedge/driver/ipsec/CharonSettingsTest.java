@@ -46,9 +46,9 @@ class CharonSettingsTest {
 
     @Test
     void onlyOurNamesAreOurs() {
-        assertThat(OwnNames.isConnection("edge1-0123456789abcdef01234567")).isTrue();
-        assertThat(OwnNames.isConnection("office")).isFalse();
-        assertThat(OwnNames.isConnection("-0123456789abcdef01234567")).isFalse();
-        assertThat(OwnNames.isConnection("edge1-0123456789ABCDEF01234567")).isFalse();
+        assertThat(ConnectionNames.isConnection("edge1-0123456789abcdef01234567")).isTrue();
+        assertThat(ConnectionNames.isConnection("office")).isFalse();
+        assertThat(ConnectionNames.isConnection("-0123456789abcdef01234567")).isFalse();
+        assertThat(ConnectionNames.isConnection("edge1-0123456789ABCDEF01234567")).isFalse();
     }
 }

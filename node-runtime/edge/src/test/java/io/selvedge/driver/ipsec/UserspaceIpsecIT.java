@@ -88,15 +88,15 @@ class UserspaceIpsecIT extends CharonContract {
 
     @Test
     void n12_aDaemonWorksInBatchesWhilePacketsComeInBulk() throws IOException {
-        var batching = new Batching(new Commands(List.of()));
+        var batching = new SchedBatch(new Commands(List.of()));
         var pid = Long.toString(Objects.requireNonNull(leftCharon.process()).pid());
         batching.count(0, 0, leftCharon::process);
 
-        batching.count(2L * Batching.PACKETS_PER_SECOND, 1_000, leftCharon::process);
+        batching.count(2L * SchedBatch.PACKETS_PER_SECOND, 1_000, leftCharon::process);
         assertThat(leftNamespace.exec("", "chrt", "-ap", pid))
                 .contains("SCHED_BATCH")
                 .doesNotContain("SCHED_OTHER");
-        batching.count(2L * Batching.PACKETS_PER_SECOND + 100, 2_000, leftCharon::process);
+        batching.count(2L * SchedBatch.PACKETS_PER_SECOND + 100, 2_000, leftCharon::process);
         assertThat(leftNamespace.exec("", "chrt", "-ap", pid)).doesNotContain("SCHED_BATCH");
     }
 }

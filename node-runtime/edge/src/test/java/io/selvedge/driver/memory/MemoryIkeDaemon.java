@@ -5,7 +5,7 @@ package io.selvedge.driver.memory;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
-import io.selvedge.paths.Association;
+import io.selvedge.paths.IkeSa;
 import io.selvedge.plan.IpsecResource.Connection;
 import java.time.Duration;
 import java.time.Instant;
@@ -109,7 +109,7 @@ public final class MemoryIkeDaemon {
         List.copyOf(listeners).forEach(Runnable::run);
     }
 
-    List<Association> associations() {
+    List<IkeSa> associations() {
         return associations.values().stream().map(this::view).toList();
     }
 
@@ -219,11 +219,11 @@ public final class MemoryIkeDaemon {
         }
     }
 
-    private Association view(Sa sa) {
+    private IkeSa view(Sa sa) {
         var established = sa.established;
         var addresses = sa.connection.remoteAddresses();
         var child =
-                new Association.Child(
+                new IkeSa.Child(
                         sa.id,
                         sa.local,
                         sa.remote,
@@ -235,14 +235,13 @@ public final class MemoryIkeDaemon {
         var transit = sa.connection.transit();
         if (transit != null && sa.transit != 0) {
             children.add(
-                    new Association.Child(
-                            sa.transit, transit.local(), transit.remote(), "", "", 0, 0));
+                    new IkeSa.Child(sa.transit, transit.local(), transit.remote(), "", "", 0, 0));
         }
-        return new Association(
+        return new IkeSa(
                 sa.id,
                 sa.connection.name(),
                 established == null ? "%any" : sa.connection.remoteId(),
-                established == null ? Association.State.CONNECTING : Association.State.ESTABLISHED,
+                established == null ? IkeSa.State.CONNECTING : IkeSa.State.ESTABLISHED,
                 sa.initiator,
                 UNKNOWN,
                 addresses.isEmpty() ? UNKNOWN : addresses.getFirst(),

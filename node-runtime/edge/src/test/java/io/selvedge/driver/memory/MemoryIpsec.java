@@ -4,7 +4,7 @@ package io.selvedge.driver.memory;
 
 import io.selvedge.driver.IpsecBackend;
 import io.selvedge.model.IkeKey;
-import io.selvedge.paths.Association;
+import io.selvedge.paths.IkeSa;
 import io.selvedge.plan.Diff;
 import io.selvedge.plan.IpsecResource;
 import java.io.IOException;
@@ -73,7 +73,7 @@ public final class MemoryIpsec implements IpsecBackend {
     }
 
     @Override
-    public List<Association> associations() {
+    public List<IkeSa> associations() {
         return daemon.associations();
     }
 

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.entry;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.testing.NetworkNamespace;
-import io.selvedge.paths.Association;
+import io.selvedge.paths.IkeSa;
 import io.selvedge.plan.Diff;
 import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.Planned;
@@ -119,9 +119,11 @@ class FilterNetnsIT {
         assertThat(driver().strangers())
                 .as("by who they were")
                 .containsOnly(
-                        entry(strangers("10.244.1.0/24", "10.244.3.0/24"), new Count(1, 84)),
-                        entry(strangers("10.244.3.0/24", "10.244.1.0/24"), new Count(1, 84)),
-                        entry(strangers("fd44:0:0:1::/64", "fd44:0:0:3::/64"), new Count(1, 104)));
+                        entry(strangers("10.244.1.0/24", "10.244.3.0/24"), new NftCounter(1, 84)),
+                        entry(strangers("10.244.3.0/24", "10.244.1.0/24"), new NftCounter(1, 84)),
+                        entry(
+                                strangers("fd44:0:0:1::/64", "fd44:0:0:3::/64"),
+                                new NftCounter(1, 104)));
     }
 
     @Test
@@ -134,7 +136,7 @@ class FilterNetnsIT {
         assertThat(driver().strangers()).hasSize(2).isEqualTo(counted);
         assertThat(pings(pod, "10.244.3.10")).isFalse();
         assertThat(driver().strangers())
-                .containsEntry(strangers("10.244.1.0/24", "10.244.3.0/24"), new Count(2, 168));
+                .containsEntry(strangers("10.244.1.0/24", "10.244.3.0/24"), new NftCounter(2, 168));
         assertThat(dropped("pair_dropped")).isEqualTo(3);
     }
 
@@ -142,7 +144,7 @@ class FilterNetnsIT {
     @Test
     void strangersBeyondThoseThatAreToldApartAreDroppedAllTheSame() throws IOException {
         var tried =
-                IntStream.range(0, Strangers.COUNTED_MAX)
+                IntStream.range(0, DeniedPair.COUNTED_MAX)
                         .mapToObj(i -> "10.%d.0.0 . 10.244.%d.0".formatted(i / 256, i % 256))
                         .collect(Collectors.joining(", "));
         node.exec("nft -f -", "add element inet selvedge strangers4 { %s }\n".formatted(tried));
@@ -151,8 +153,8 @@ class FilterNetnsIT {
         assertThat(driver().strangers()).isEmpty();
     }
 
-    private static Strangers strangers(String from, String to) {
-        return new Strangers(Cidr.parse(from), Cidr.parse(to));
+    private static DeniedPair strangers(String from, String to) {
+        return new DeniedPair(Cidr.parse(from), Cidr.parse(to));
     }
 
     @Test
@@ -227,58 +229,58 @@ class FilterNetnsIT {
 
     @Test
     void theTunnelOfWhoGoesOnFloodingIsSlowedUntilItIsCalm() {
-        var brake = new FloodBrake(node.commands());
+        var brake = new TunnelPolicer(node.commands());
         for (int look = 0; look < 2; look++) {
-            assertThat(node.exec("nft list tables")).doesNotContain(FloodBrake.TABLE);
+            assertThat(node.exec("nft list tables")).doesNotContain(TunnelPolicer.TABLE);
             send("100.71.0.12", "100.71.0.11", 7946, 3_000);
-            brake.look(busyTunnels(look), look * FloodBrake.LOOK_MILLIS);
+            brake.look(busyTunnels(look), look * TunnelPolicer.LOOK_MILLIS);
         }
         assertThat(brakedAfter("BBBB"))
                 .as("a tunnel that is only busy, behind the same NAT")
                 .isZero();
         assertThat(brake.slowed()).containsExactly(IpAddress.parse("100.71.0.12"));
-        assertThat(brakedAfter("AAAA")).isBetween(1L, 3_000L - FloodBrake.PACKETS_PER_SECOND);
+        assertThat(brakedAfter("AAAA")).isBetween(1L, 3_000L - TunnelPolicer.PACKETS_PER_SECOND);
 
-        brake.look(busyTunnels(3), FloodBrake.CALM_MILLIS);
-        assertThat(node.exec("nft list tables")).contains(FloodBrake.TABLE);
+        brake.look(busyTunnels(3), TunnelPolicer.CALM_MILLIS);
+        assertThat(node.exec("nft list tables")).contains(TunnelPolicer.TABLE);
         node.exec("nft flush set inet selvedge gossip4"); // as after a while at the brake's rate
-        send("100.71.0.12", "100.71.0.11", 7946, 8 * FloodBrake.PACKETS_PER_SECOND);
-        brake.look(busyTunnels(3), 2 * FloodBrake.CALM_MILLIS);
+        send("100.71.0.12", "100.71.0.11", 7946, 8 * TunnelPolicer.PACKETS_PER_SECOND);
+        brake.look(busyTunnels(3), 2 * TunnelPolicer.CALM_MILLIS);
         assertThat(node.exec("nft list tables"))
                 .as("it goes on, as far as the brake lets it")
-                .contains(FloodBrake.TABLE);
-        brake.look(busyTunnels(4), 4 * FloodBrake.CALM_MILLIS);
-        assertThat(node.exec("nft list tables")).doesNotContain(FloodBrake.TABLE);
+                .contains(TunnelPolicer.TABLE);
+        brake.look(busyTunnels(4), 4 * TunnelPolicer.CALM_MILLIS);
+        assertThat(node.exec("nft list tables")).doesNotContain(TunnelPolicer.TABLE);
 
         brake.slow(IpAddress.parse("100.71.0.13"));
-        brake.look(busyTunnels(4), 5 * FloodBrake.CALM_MILLIS);
+        brake.look(busyTunnels(4), 5 * TunnelPolicer.CALM_MILLIS);
         assertThat(brakedAfter("BBBB")).as("one that the node has found").isPositive();
     }
 
     @Test
     void soIsThatOfWhoFloodsWithEchoes() throws IOException {
-        var brake = new FloodBrake(node.commands());
+        var brake = new TunnelPolicer(node.commands());
         var echoes = "fping -q -i0 -p0.1 -t10 -S100.71.0.12 -c%d 100.71.0.11 >/dev/null || true";
         brake.look(busyTunnels(0), 0);
         node.exec("ping -q -f -c 3000 -I 100.71.0.11 100.71.0.12");
         assertThat(dropped("flood_dropped")).as("to answer is no flood").isZero();
         peer.exec("bash", echoes.formatted(5_000));
-        brake.look(busyTunnels(1), FloodBrake.LOOK_MILLIS);
+        brake.look(busyTunnels(1), TunnelPolicer.LOOK_MILLIS);
         assertThat(brake.slowed()).containsExactly(IpAddress.parse("100.71.0.12"));
 
         node.exec("nft flush set inet selvedge others4");
-        peer.exec("bash", echoes.formatted(10 * FloodBrake.PACKETS_PER_SECOND));
-        brake.look(busyTunnels(1), 2 * FloodBrake.CALM_MILLIS);
+        peer.exec("bash", echoes.formatted(10 * TunnelPolicer.PACKETS_PER_SECOND));
+        brake.look(busyTunnels(1), 2 * TunnelPolicer.CALM_MILLIS);
         assertThat(brake.slowed()).as("it goes on").isNotEmpty();
-        brake.look(busyTunnels(1), 4 * FloodBrake.CALM_MILLIS);
+        brake.look(busyTunnels(1), 4 * TunnelPolicer.CALM_MILLIS);
         assertThat(brake.slowed()).isEmpty();
     }
 
-    private static Supplier<Map<IpAddress, List<Association.Child>>> busyTunnels(int look) {
-        Function<String, List<Association.Child>> child =
+    private static Supplier<Map<IpAddress, List<IkeSa.Child>>> busyTunnels(int look) {
+        Function<String, List<IkeSa.Child>> child =
                 spi ->
                         List.of(
-                                new Association.Child(
+                                new IkeSa.Child(
                                         1,
                                         new TreeSet<>(),
                                         new TreeSet<>(),
@@ -301,7 +303,7 @@ class FilterNetnsIT {
                         + spi
                         + " >/dev/udp/192.0.2.1/4500; done");
         return Long.parseLong(
-                node.exec("nft list table " + FloodBrake.TABLE)
+                node.exec("nft list table " + TunnelPolicer.TABLE)
                         .replaceFirst("(?s).*?counter packets (\\d+).*", "$1"));
     }
 
@@ -441,7 +443,7 @@ class FilterNetnsIT {
     }
 
     private long dropped(String counter) throws IOException {
-        return driver().read().getOrDefault(counter, new Count(-1, -1)).packets();
+        return driver().read().getOrDefault(counter, new NftCounter(-1, -1)).packets();
     }
 
     private static void batch(NetworkNamespace namespace, String... lines) {

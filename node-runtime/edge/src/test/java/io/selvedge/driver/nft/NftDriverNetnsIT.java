@@ -42,7 +42,7 @@ class NftDriverNetnsIT extends NftContract {
             node.exec("nft flush chain inet selvedge judge");
             return;
         }
-        var lost = Cover.of(List.of(Element.parse(key).findFirst().orElseThrow()));
+        var lost = IntervalCover.of(List.of(Element.parse(key).findFirst().orElseThrow()));
         var all = NftTable.parse(node.exec("nft -j list table inet selvedge")).cover();
         // What is covered does not stand as such: its neighbours' pieces go instead.
         for (var element : all.standing()) {

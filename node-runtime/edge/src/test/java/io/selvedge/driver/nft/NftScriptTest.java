@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class NftScriptTest {
     @Test
     void theWholeTable() {
-        var counters = Map.of("pair_dropped", new Count(7, 588));
+        var counters = Map.of("pair_dropped", new NftCounter(7, 588));
         var planned = elements(new MemoryNftTest().first());
         Golden.assertEquals(
                 "nft/table.nft",
@@ -27,14 +27,14 @@ class NftScriptTest {
                         planned,
                         counters,
                         Map.of(
-                                new Strangers(
+                                new DeniedPair(
                                         Cidr.parse("10.244.3.0/24"), Cidr.parse("10.244.1.0/24")),
-                                new Count(7, 588))));
+                                new NftCounter(7, 588))));
     }
 
     @Test
     void aChange() {
-        var before = Cover.of(elements(new MemoryNftTest().first()));
+        var before = IntervalCover.of(elements(new MemoryNftTest().first()));
         var table =
                 new NftTable(
                         before,
@@ -61,8 +61,8 @@ class NftScriptTest {
                         """);
         assertThat(after.fingerprint()).isEqualTo(before.fingerprint());
         assertThat(after.cover()).isEqualTo(before.cover());
-        var ends = new Strangers(Cidr.parse("10.244.3.0/24"), Cidr.parse("10.244.1.0/24"));
-        assertThat(after.strangers()).isEqualTo(Map.of(ends, new Count(2, 168)));
+        var ends = new DeniedPair(Cidr.parse("10.244.3.0/24"), Cidr.parse("10.244.1.0/24"));
+        assertThat(after.strangers()).isEqualTo(Map.of(ends, new NftCounter(2, 168)));
     }
 
     private static NftTable strangers(String more) throws IOException {

@@ -4,8 +4,8 @@ package io.selvedge.driver.nft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.fabric.gossip.GossipSettings;
-import io.selvedge.fabric.node.SenderRates;
+import io.selvedge.replication.gossip.GossipSettings;
+import io.selvedge.replication.node.SenderRateLimiter;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
@@ -13,11 +13,11 @@ import org.junit.jupiter.api.Test;
 public class SenderLimitTest {
     @Test
     void whoeverGossipsWithinItsBudgetIsHeard() {
-        assertLoose(SenderLimit.GOSSIP, SenderRates.of(GossipSettings.DEFAULT));
+        assertLoose(SenderLimit.GOSSIP, SenderRateLimiter.of(GossipSettings.DEFAULT));
     }
 
     /** Sends the shortest datagrams as fast as it can, first at once and then for a minute. */
-    public static void assertLoose(SenderLimit limit, SenderRates<String> rates) {
+    public static void assertLoose(SenderLimit limit, SenderRateLimiter<String> rates) {
         int atOnce = 0;
         while (rates.take("edge1", 1, Instant.EPOCH)) {
             atOnce++;

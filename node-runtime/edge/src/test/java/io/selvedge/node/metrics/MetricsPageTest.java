@@ -4,7 +4,7 @@ package io.selvedge.node.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.fabric.gossip.Refusal;
+import io.selvedge.replication.gossip.Refusal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -11,21 +11,19 @@ import io.selvedge.dns.resolve.Upstreams;
 import io.selvedge.dns.server.DnsServer;
 import io.selvedge.dns.server.NameServers;
 import io.selvedge.dns.zone.ZoneSettings;
-import io.selvedge.driver.nft.Count;
+import io.selvedge.driver.nft.DeniedPair;
 import io.selvedge.driver.nft.Drops;
-import io.selvedge.driver.nft.Strangers;
-import io.selvedge.fabric.gossip.Refusal;
-import io.selvedge.fabric.service.Services;
+import io.selvedge.driver.nft.NftCounter;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.paths.FpingProber.Use;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.status.Backlog;
-import io.selvedge.node.status.Naming;
+import io.selvedge.node.status.DnsServerState;
 import io.selvedge.node.status.OperationLedger;
-import io.selvedge.node.status.StatusBoard;
-import io.selvedge.node.status.StatusBoard.Gossiped;
+import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.StatusRegistry.Gossiped;
 import io.selvedge.node.status.UplinkState;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.paths.DataBudget;
@@ -36,6 +34,8 @@ import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.pki.TlsIdentity;
 import io.selvedge.plan.service.ServiceFacts;
+import io.selvedge.replication.gossip.Refusal;
+import io.selvedge.replication.service.Services;
 import io.selvedge.report.Outbox;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -58,23 +58,23 @@ class NodeMetricsTest {
     private static final Instant ISSUED = Instant.parse("2026-11-22T12:00:00Z");
 
     @TempDir private Path enrolment = Path.of("");
-    private final StatusBoard board = new StatusBoard();
+    private final StatusRegistry board = new StatusRegistry();
     private final OperationLedger ledger = new OperationLedger();
     private final ProbeCounts probes = new ProbeCounts();
 
     /** Three packets of a node that is known, and one of a stranger. */
     private static final class Dropped implements Drops {
         @Override
-        public Map<String, Count> read() {
-            return Map.of("pair_dropped", new Count(3, 180));
+        public Map<String, NftCounter> read() {
+            return Map.of("pair_dropped", new NftCounter(3, 180));
         }
 
         @Override
-        public Map<Strangers, Count> strangers() {
+        public Map<DeniedPair, NftCounter> strangers() {
             var own = Cidr.parse("10.244.1.0/24");
             return Map.of(
-                    new Strangers(own, Cidr.parse("10.244.0.0/24")), new Count(2, 120),
-                    new Strangers(Cidr.parse("10.244.9.0/24"), own), new Count(1, 60));
+                    new DeniedPair(own, Cidr.parse("10.244.0.0/24")), new NftCounter(2, 120),
+                    new DeniedPair(Cidr.parse("10.244.9.0/24"), own), new NftCounter(1, 60));
         }
     }
 
@@ -185,7 +185,7 @@ class NodeMetricsTest {
                         Duration.ZERO);
         try (var server = new DnsServer(settings, facts, (_, _) -> {})) {
             board.leave(
-                    new Naming.Served(
+                    new DnsServerState.Served(
                             server,
                             zones.domain(),
                             new DnsServer.Condition(
@@ -193,12 +193,12 @@ class NodeMetricsTest {
                                     Map.of(NameServers.parse("10.0.0.53"), Upstreams.State.DOWN),
                                     false)));
         }
-        board.leave(new StatusBoard.Decided(fabric.view(), fabric.plan(1)));
-        board.leave(new StatusBoard.Machine(fabric.plan(1), true));
-        board.leave(new StatusBoard.Paths(paths, false));
-        board.leave(new StatusBoard.Tunnels(healths));
+        board.leave(new StatusRegistry.Decided(fabric.view(), fabric.plan(1)));
+        board.leave(new StatusRegistry.Machine(fabric.plan(1), true));
+        board.leave(new StatusRegistry.Paths(paths, false));
+        board.leave(new StatusRegistry.Tunnels(healths));
         board.leave(
-                new StatusBoard.Fabric(
+                new StatusRegistry.Fabric(
                         null,
                         new TreeMap<>(),
                         true,
@@ -206,7 +206,8 @@ class NodeMetricsTest {
                         new TreeMap<>(Map.of(Refusal.BAD_SIGNATURE, 7L)),
                         new Gossiped(1, 2, 3, 4, 5, 6)));
         board.leave(
-                new StatusBoard.Reports(new Outbox.Status(2, 300, Instant.EPOCH, 1, 17, 0), null));
+                new StatusRegistry.Reports(
+                        new Outbox.Status(2, 300, Instant.EPOCH, 1, 17, 0), null));
         board.watch("gossip", () -> new Backlog(0, 5));
         board.faults().say("ipsec", "its daemon does not start");
         board.changes().planned(0);

@@ -39,7 +39,7 @@ class FpingProberTest {
         var starts = Files.createFile(folder.resolve("starts"));
         var off = new AtomicReference<>(Duration.ZERO);
         var answers = new AtomicInteger();
-        var calm = new Alertness(() -> answers.get() < 10 ? 0 : Long.MAX_VALUE / 2, () -> false);
+        var calm = new ProbeRate(() -> answers.get() < 10 ? 0 : Long.MAX_VALUE / 2, () -> false);
         var prober =
                 new FpingProber(
                         new Commands(List.of("sh", "-c", FPING, starts.toString())),
@@ -72,7 +72,7 @@ class FpingProberTest {
                         + " echo '100.71.0.11 : [1], timed out (0.5 avg, 10% loss)';"
                         + " while sleep 0.05; do echo; done";
         var millis = new AtomicLong();
-        var alertness = new Alertness(millis::get, () -> false);
+        var alertness = new ProbeRate(millis::get, () -> false);
         var misses = new AtomicInteger();
         var listener =
                 new FpingProber.Listener() {
@@ -97,7 +97,7 @@ class FpingProberTest {
             prober.watch(new TreeSet<>(List.of(PEER)), new TreeSet<>(List.of(PEER)));
             await().until(() -> misses.get() == 1);
 
-            millis.addAndGet(Alertness.ALERT_MILLIS);
+            millis.addAndGet(ProbeRate.ALERT_MILLIS);
             await().until(alertness::isAlert);
         } finally {
             prober.close();

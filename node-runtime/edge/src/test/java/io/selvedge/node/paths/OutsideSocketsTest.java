@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.paths.Knock;
-import io.selvedge.paths.Reflection;
+import io.selvedge.paths.IkeProbe;
+import io.selvedge.paths.StunResult;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -39,7 +39,7 @@ class OutsideSocketsTest {
     void n5_aPeerIsToldFromWhereItComesAndAStrangerNothing() throws Exception {
         int own = freePort();
         int stun = freePort();
-        var told = new LinkedBlockingQueue<Reflection>();
+        var told = new LinkedBlockingQueue<StunResult>();
         try (var server = new StunServer(stun);
                 var port = new SharedPort(own, told::add)) {
             server.answer(Map.of(IpAddress.parse("192.0.2.1"), HERE));
@@ -48,7 +48,7 @@ class OutsideSocketsTest {
 
             server.answer(Map.of(HERE, HERE));
             port.ask(List.of(HERE), stun);
-            assertThat(told.poll(10, TimeUnit.SECONDS)).isEqualTo(new Reflection(HERE, HERE, own));
+            assertThat(told.poll(10, TimeUnit.SECONDS)).isEqualTo(new StunResult(HERE, HERE, own));
         }
     }
 
@@ -73,10 +73,10 @@ class OutsideSocketsTest {
 
     @Test
     void n17_datagramsKeepTheirBoundsThereAndBackAndKeepalivesStayBehind() throws IOException {
-        var at = new Knock(HERE, freePort());
+        var at = new IkeProbe(HERE, freePort());
         try (var daemon = new DatagramSocket(0);
-                var entrance = new TcpEntrance(0, daemon.getLocalPort());
-                var _ = new LoopbackDoor(at, new Knock(HERE, entrance.port()));
+                var entrance = new TcpEncapServer(0, daemon.getLocalPort());
+                var _ = new TcpEncapClient(at, new IkeProbe(HERE, entrance.port()));
                 var sender = new DatagramSocket()) {
             daemon.setSoTimeout(10_000);
             sender.setSoTimeout(10_000);
@@ -96,7 +96,7 @@ class OutsideSocketsTest {
 
     @Test
     void n17_whoSpeaksSomethingElseIsSentAway() throws IOException {
-        try (var entrance = new TcpEntrance(0, freePort());
+        try (var entrance = new TcpEncapServer(0, freePort());
                 var socket = new Socket(HERE.toInetAddress(), entrance.port())) {
             socket.setSoTimeout(5_000);
             socket.getOutputStream().write("GET / ".getBytes(StandardCharsets.US_ASCII));
@@ -107,8 +107,8 @@ class OutsideSocketsTest {
     @Test
     void n17_whoHasProvenNothingMakesRoomForWhoComesLater() throws IOException {
         var sockets = new ArrayList<Socket>();
-        try (var entrance = new TcpEntrance(0, freePort())) {
-            for (int i = 0; i <= TcpEntrance.UNPROVEN_OF_ONE_MAX; i++) {
+        try (var entrance = new TcpEncapServer(0, freePort())) {
+            for (int i = 0; i <= TcpEncapServer.UNPROVEN_OF_ONE_MAX; i++) {
                 sockets.add(new Socket(HERE.toInetAddress(), entrance.port()));
             }
             sockets.getFirst().setSoTimeout(5_000);

@@ -13,9 +13,9 @@ import io.selvedge.driver.memory.MemoryIpsec;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.status.OperationLedger;
-import io.selvedge.node.status.StatusBoard;
+import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.testing.SmallFabric;
-import io.selvedge.paths.Knock;
+import io.selvedge.paths.IkeProbe;
 import io.selvedge.paths.PeerPath.Way;
 import io.selvedge.plan.Diff;
 import io.selvedge.plan.IpResource;
@@ -50,7 +50,7 @@ class PathsActorTest {
     private final MemoryIpsec relay = ipsec(relayNetwork, 1);
     private final MemoryIpsec direct = ipsec(directNetwork, 1);
     private final MemoryDriver<IpResource> routes = new MemoryDriver<>("ip");
-    private final StatusBoard board = new StatusBoard();
+    private final StatusRegistry board = new StatusRegistry();
     private final OperationLedger ledger = new OperationLedger();
 
     private final AtomicBoolean busy = new AtomicBoolean();
@@ -72,7 +72,7 @@ class PathsActorTest {
         actor =
                 kit.spawn(
                         PathsActor.create(
-                                new PathKeeper.Parts(
+                                new PathController.Parts(
                                         relay,
                                         direct,
                                         routes,
@@ -157,7 +157,7 @@ class PathsActorTest {
 
     private void startAgain() {
         var parts =
-                new PathKeeper.Parts(
+                new PathController.Parts(
                         relay,
                         direct,
                         routes,
@@ -169,7 +169,7 @@ class PathsActorTest {
                         _ -> new SilentKnocker(),
                         _ -> _ -> {},
                         InstantSource.system());
-        board.leave(new StatusBoard.Paths(new TreeMap<>(), false));
+        board.leave(new StatusRegistry.Paths(new TreeMap<>(), false));
         kit.spawn(PathsActor.create(parts, board, busy::get)).tell(new PathsActor.Keep(plan));
     }
 
@@ -222,9 +222,9 @@ class PathsActorTest {
     }
 
     /** Nobody is at home. */
-    private static final class SilentKnocker implements Knocker {
+    private static final class SilentKnocker implements IkeProber {
         @Override
-        public void knock(Knock door) {}
+        public void knock(IkeProbe door) {}
 
         @Override
         public void close() {}

@@ -7,14 +7,14 @@ import static org.awaitility.Awaitility.await;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import com.typesafe.config.ConfigFactory;
-import io.selvedge.fabric.record.Envelope;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Hlc;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Report;
-import io.selvedge.model.Reported;
+import io.selvedge.model.TimestampedReport;
 import io.selvedge.node.report.GatewayActor.Arrived;
 import io.selvedge.node.testing.SmallFabric;
+import io.selvedge.replication.record.Envelope;
 import io.selvedge.report.Receipt;
 import io.selvedge.wire.MalformedRecord;
 import io.selvedge.wire.ReportMessage;
@@ -87,7 +87,9 @@ class GatewayActorTest {
         var gateway =
                 kit.spawn(GatewayActor.create(fabric.signer(0), sink, InstantSource.fixed(NOW)));
         gateway.tell(new GatewayActor.Believe(fabric.view()));
-        var report = new Reported(NOW, Hlc.ZERO, new Report.Gap(Report.Gap.Why.DISK, 1, Hlc.ZERO));
+        var report =
+                new TimestampedReport(
+                        NOW, Hlc.ZERO, new Report.Gap(Report.Gap.Why.DISK, 1, Hlc.ZERO));
         var batch = new ReportMessage.Batch(1, 1, 1, Collections.nCopies(2_000, report));
 
         for (int sent = 1; sent <= 5; sent++) {

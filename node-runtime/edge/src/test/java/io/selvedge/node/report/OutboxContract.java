@@ -5,8 +5,8 @@ package io.selvedge.node.report;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.disk.MemoryDisk;
-import io.selvedge.fabric.gossip.Tier;
 import io.selvedge.model.Report.Gap;
+import io.selvedge.replication.gossip.RateClass;
 import io.selvedge.report.OutboxSettings;
 import java.io.IOException;
 import java.time.Duration;
@@ -18,10 +18,15 @@ import org.junit.jupiter.api.Test;
 public abstract class OutboxContract {
     private static final OutboxSettings LARGE =
             new OutboxSettings(
-                    1 << 20, 300, 4, Duration.ofMillis(500), Duration.ofSeconds(4), Tier.AUTHORITY);
+                    1 << 20,
+                    300,
+                    4,
+                    Duration.ofMillis(500),
+                    Duration.ofSeconds(4),
+                    RateClass.AUTHORITY);
     private static final OutboxSettings SMALL =
             new OutboxSettings(
-                    6_000, 300, 4, Duration.ofMillis(500), Duration.ofSeconds(4), Tier.EDGE);
+                    6_000, 300, 4, Duration.ofMillis(500), Duration.ofSeconds(4), RateClass.EDGE);
 
     private static final int TICKS_AN_HOUR = 36_000;
 

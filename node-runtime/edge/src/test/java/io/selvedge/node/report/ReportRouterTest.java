@@ -6,14 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.nft.SenderLimit;
 import io.selvedge.driver.nft.SenderLimitTest;
-import io.selvedge.fabric.node.SenderRates;
-import io.selvedge.fabric.record.Envelope;
-import io.selvedge.fabric.record.Signer;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Hlc;
 import io.selvedge.node.status.Backlog;
 import io.selvedge.node.testing.SmallFabric;
-import io.selvedge.report.JournalShare;
+import io.selvedge.replication.node.SenderRateLimiter;
+import io.selvedge.replication.record.Envelope;
+import io.selvedge.replication.record.Signer;
+import io.selvedge.report.JournalQuota;
 import io.selvedge.wire.ReportMessage;
 import io.selvedge.wire.ReportMessage.Hello;
 import io.selvedge.wire.ReportMessageCodec;
@@ -64,7 +64,7 @@ class ReportRouterTest {
             router.accept(fabric.address(1), hello);
         }
         int flooded = heard.size();
-        assertThat(flooded).isBetween(JournalShare.MESSAGES_AT_ONCE, 200);
+        assertThat(flooded).isBetween(JournalQuota.MESSAGES_AT_ONCE, 200);
 
         router.accept(fabric.address(2), hello(fabric.signer(2)));
         assertThat(heard).hasSize(flooded + 1);
@@ -77,7 +77,7 @@ class ReportRouterTest {
             router.accept(fabric.address(3), hello);
         }
         int flooded = heard.size();
-        assertThat(flooded).isBetween(JournalShare.MESSAGES_AT_ONCE, 200);
+        assertThat(flooded).isBetween(JournalQuota.MESSAGES_AT_ONCE, 200);
 
         for (int i = 0; i < 20; i++) {
             router.accept(fabric.address(1), hello(fabric.signer(1)));
@@ -113,7 +113,8 @@ class ReportRouterTest {
     @Test
     void whomItWouldHearIsNotCutOffByTheKernel() {
         SenderLimitTest.assertLoose(
-                SenderLimit.REPORTS, new SenderRates<>(ReportRates.PER_SECOND, ReportRates.BURST));
+                SenderLimit.REPORTS,
+                new SenderRateLimiter<>(ReportRates.PER_SECOND, ReportRates.BURST));
     }
 
     private static Bytes hello(Signer signer) {

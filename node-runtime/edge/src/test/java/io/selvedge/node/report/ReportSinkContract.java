@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.Cause;
 import io.selvedge.model.Hlc;
 import io.selvedge.model.Report;
-import io.selvedge.model.Reported;
+import io.selvedge.model.TimestampedReport;
 import io.selvedge.report.Receipt;
 import io.selvedge.report.Receipt.Journaled;
 import io.selvedge.report.Receipt.Opened;
@@ -64,7 +64,7 @@ public abstract class ReportSinkContract {
         var reports =
                 LongStream.rangeClosed(first, last)
                         .mapToObj(number ->
-                                new Reported(
+                                new TimestampedReport(
                                         Instant.EPOCH,
                                         new Hlc(number, 0),
                                         new Report.Started(Cause.of("number " + number))))

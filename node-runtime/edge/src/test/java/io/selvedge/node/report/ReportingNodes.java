@@ -6,13 +6,13 @@ import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.typed.ActorRef;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.disk.MemoryDisk;
-import io.selvedge.fabric.gossip.Tier;
-import io.selvedge.fabric.record.RecordSigner;
 import io.selvedge.model.Cause;
 import io.selvedge.model.Report;
 import io.selvedge.node.core.NodeInput;
-import io.selvedge.node.status.StatusBoard;
+import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.testing.SmallFabric;
+import io.selvedge.replication.gossip.RateClass;
+import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.report.OutboxSettings;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -32,7 +32,7 @@ public final class ReportingNodes implements AutoCloseable {
                     16,
                     Duration.ofMillis(100),
                     Duration.ofSeconds(1),
-                    Tier.AUTHORITY);
+                    RateClass.AUTHORITY);
     private static final int INTAKE_MAX = 1_000;
 
     private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load("fabric"));
@@ -48,8 +48,8 @@ public final class ReportingNodes implements AutoCloseable {
     /** An actor and what it is fed by. */
     public record Life(
             ActorRef<ReportsActor.Command> actor,
-            Intake intake,
-            StatusBoard board,
+            ReportQueue intake,
+            StatusRegistry board,
             Queue<NodeInput> told) {
         public void report(List<Report> reports) {
             intake.offer(reports);
@@ -67,7 +67,7 @@ public final class ReportingNodes implements AutoCloseable {
     }
 
     Life live(int node, MemoryDisk disk, RecordSigner signer, @Nullable ReportSink sink) {
-        return live(node, disk, signer, sink, new Intake(INTAKE_MAX));
+        return live(node, disk, signer, sink, new ReportQueue(INTAKE_MAX));
     }
 
     /** With what an earlier life had yet to take. */
@@ -76,8 +76,8 @@ public final class ReportingNodes implements AutoCloseable {
             MemoryDisk disk,
             RecordSigner signer,
             @Nullable ReportSink sink,
-            Intake intake) {
-        var board = new StatusBoard();
+            ReportQueue intake) {
+        var board = new StatusRegistry();
         var told = new ConcurrentLinkedQueue<NodeInput>();
         board.faults()
                 .tell((part, words, mended) ->

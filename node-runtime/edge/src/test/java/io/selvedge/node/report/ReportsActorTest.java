@@ -6,15 +6,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.disk.MemoryDisk;
-import io.selvedge.fabric.record.Envelope;
-import io.selvedge.fabric.record.RecordSigner;
 import io.selvedge.model.Cause;
 import io.selvedge.model.Hlc;
 import io.selvedge.model.Report;
-import io.selvedge.model.Reported;
+import io.selvedge.model.TimestampedReport;
 import io.selvedge.node.core.NodeInput.ReportsDelivered;
 import io.selvedge.node.report.ReportingNodes.Life;
 import io.selvedge.node.testing.SmallFabric;
+import io.selvedge.replication.record.Envelope;
+import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.report.OutboxLine;
 import io.selvedge.wire.ReportMessage;
 import io.selvedge.wire.ReportMessageCodec;
@@ -85,7 +85,7 @@ class ReportsActorTest {
 
     @Test
     void thatReportsWereDroppedIsToldOnceWhenTheRestHasArrived() {
-        var intake = new Intake(2);
+        var intake = new ReportQueue(2);
         intake.offer(decisions(0, 5));
         var edge = nodes.live(1, disk, fabric.signer(1), null, intake);
         await().atMost(PATIENCE).until(() -> edge.depth() > 2);
@@ -116,7 +116,7 @@ class ReportsActorTest {
     /** Whole frames, as a checksum sees them, that no outbox writes. */
     static Stream<byte[]> garbage() {
         var head = new OutboxLine.Head(1, 7, new Hlc(1, 0));
-        var far = new Reported(Instant.EPOCH, new Hlc(1, 1), decision(1));
+        var far = new TimestampedReport(Instant.EPOCH, new Hlc(1, 1), decision(1));
         return Stream.of(
                 new byte[4_000],
                 "what an editor left".getBytes(StandardCharsets.UTF_8),

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.report;
 
-import io.selvedge.node.fabric.GossipSocket;
+import io.selvedge.node.replication.GossipSocket;
 import io.selvedge.node.status.Faults;
 import java.io.IOException;
 import java.net.DatagramSocket;

@@ -84,10 +84,10 @@ class ChangeTimesTest {
     @Test
     void theBoardWaitsForTheTunnelsOfTheLatestPlan() {
         var fabric = new SmallFabric("127.0.87.0/24", 2);
-        var board = new StatusBoard();
-        board.leave(new StatusBoard.Machine(fabric.plan(1), true));
+        var board = new StatusRegistry();
+        board.leave(new StatusRegistry.Machine(fabric.plan(1), true));
         board.leave(
-                new StatusBoard.Tunnels(
+                new StatusRegistry.Tunnels(
                         new TreeMap<>(
                                 Map.of(
                                         "former",
@@ -95,9 +95,9 @@ class ChangeTimesTest {
         board.changes().planned(System.nanoTime());
         board.changes().begun();
         board.changes().held(System.nanoTime());
-        board.leave(new StatusBoard.Decided(fabric.view(), fabric.plan(1)));
+        board.leave(new StatusRegistry.Decided(fabric.view(), fabric.plan(1)));
         var tunnels = new TreeMap<String, PeerHealth>();
-        board.leave(new StatusBoard.Tunnels(tunnels));
+        board.leave(new StatusRegistry.Tunnels(tunnels));
         assertThat(board.changes().toCarries().upTo()).endsWith(0);
         fabric.plan(1)
                 .peers()
@@ -105,7 +105,7 @@ class ChangeTimesTest {
                 .forEach(peer ->
                         tunnels.put(
                                 peer.name(), new PeerHealth(peer.name(), Health.CARRIES, 1, null)));
-        board.leave(new StatusBoard.Tunnels(tunnels));
+        board.leave(new StatusRegistry.Tunnels(tunnels));
         assertThat(tunnels).isNotEmpty();
         assertThat(board.changes().toCarries().upTo()).endsWith(1);
     }

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.store;
 
-import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Header;
 import io.selvedge.model.Payload;
@@ -10,6 +9,7 @@ import io.selvedge.model.RecordKey;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
+import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.wire.MalformedRecord;
 import io.selvedge.wire.RecordCodec;
 import java.security.MessageDigest;

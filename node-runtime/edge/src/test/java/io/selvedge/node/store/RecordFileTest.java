@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.selvedge.disk.MemoryDisk;
-import io.selvedge.fabric.index.RecordSet;
-import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.node.store.StoreFile.Part;
+import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.record.SignedRecord;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;

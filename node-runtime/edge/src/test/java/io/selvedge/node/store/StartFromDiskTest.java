@@ -5,14 +5,14 @@ package io.selvedge.node.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.disk.FolderDisk;
-import io.selvedge.fabric.record.RecordSigner;
-import io.selvedge.fabric.record.RecordVerifier;
-import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
 import io.selvedge.pki.RecordKeys;
+import io.selvedge.replication.record.RecordSigner;
+import io.selvedge.replication.record.RecordVerifier;
+import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;

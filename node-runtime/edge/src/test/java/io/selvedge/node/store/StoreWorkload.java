@@ -6,9 +6,9 @@ import static io.selvedge.node.store.CheapRecords.record;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.disk.MemoryDisk;
-import io.selvedge.fabric.index.RecordSet;
-import io.selvedge.fabric.record.SignedRecord;
 import io.selvedge.model.Bytes;
+import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;

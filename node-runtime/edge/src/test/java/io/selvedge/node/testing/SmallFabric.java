@@ -2,9 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.testing;
 
-import io.selvedge.fabric.record.RecordSigner;
-import io.selvedge.fabric.record.SignedRecord;
-import io.selvedge.fabric.trust.View;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
@@ -16,9 +13,12 @@ import io.selvedge.model.Version;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.pki.RecordKeys;
-import io.selvedge.plan.NodeDefaults;
+import io.selvedge.plan.HostConfig;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.Planner;
+import io.selvedge.replication.record.RecordSigner;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.View;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -34,8 +34,8 @@ import java.util.stream.IntStream;
  * Fabric addresses are of loopback, so that datagrams between them travel.
  */
 public final class SmallFabric {
-    public static final NodeDefaults DEFAULTS =
-            new NodeDefaults(
+    public static final HostConfig DEFAULTS =
+            new HostConfig(
                     "ipsec0",
                     "ipsec1",
                     "selvedge0",

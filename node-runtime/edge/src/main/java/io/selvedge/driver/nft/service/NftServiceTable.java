@@ -6,7 +6,7 @@ import io.selvedge.driver.Commands;
 import io.selvedge.driver.ServiceTable;
 import io.selvedge.driver.netlink.Netlink;
 import io.selvedge.plan.service.Frontend;
-import io.selvedge.plan.service.ServiceGround;
+import io.selvedge.plan.service.ServiceBaseConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -38,7 +38,7 @@ public final class NftServiceTable implements ServiceTable {
     private final Commands commands;
     private final Netlink netlink;
     private final SetElements sets;
-    private final RulesSeal seal;
+    private final ServiceFingerprint seal;
 
     /** How many frontends have each number of backends, and each affinity. */
     private final SortedMap<Integer, Integer> counts = new TreeMap<>();
@@ -56,7 +56,7 @@ public final class NftServiceTable implements ServiceTable {
         this.commands = commands;
         this.netlink = new Netlink(0);
         this.sets = new SetElements(netlink);
-        this.seal = new RulesSeal(stateFolder);
+        this.seal = new ServiceFingerprint(stateFolder);
     }
 
     /** The sender that the kernel names in its news of this one's changes. */
@@ -65,7 +65,7 @@ public final class NftServiceTable implements ServiceTable {
     }
 
     @Override
-    public int hold(ServiceGround ground, Frontends all) throws IOException {
+    public int hold(ServiceBaseConfig ground, Frontends all) throws IOException {
         rules = null;
         generation = netlink.generation();
         var listing = listing();
@@ -166,7 +166,7 @@ public final class NftServiceTable implements ServiceTable {
         private final StaleFlows stale;
         private boolean contested;
 
-        Difference(ServiceGround ground) throws IOException {
+        Difference(ServiceBaseConfig ground) throws IOException {
             stale = new StaleFlows(ground).ofAll();
             counts.clear();
             affinities.clear();
@@ -221,7 +221,7 @@ public final class NftServiceTable implements ServiceTable {
         return one + other == 0 ? null : one + other;
     }
 
-    private ServiceRules needed(ServiceGround ground) {
+    private ServiceRules needed(ServiceBaseConfig ground) {
         return new ServiceRules(
                 ground, new TreeSet<>(counts.keySet()), new TreeSet<>(affinities.keySet()));
     }
@@ -236,7 +236,7 @@ public final class NftServiceTable implements ServiceTable {
     }
 
     /** Whether it holds nothing that writing the rules anew would leave there. */
-    private static boolean isOurs(String listing, ServiceGround ground) {
+    private static boolean isOurs(String listing, ServiceBaseConfig ground) {
         var names =
                 new HashSet<>(
                         new ServiceRules(ground, new TreeSet<>(), new TreeSet<>())

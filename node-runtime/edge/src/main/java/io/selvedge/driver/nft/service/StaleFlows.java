@@ -14,7 +14,7 @@ import io.selvedge.plan.service.Frontend.Backend;
 import io.selvedge.plan.service.Frontend.Entry;
 import io.selvedge.plan.service.Frontend.Kind;
 import io.selvedge.plan.service.Frontend.Protocol;
-import io.selvedge.plan.service.ServiceGround;
+import io.selvedge.plan.service.ServiceBaseConfig;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -40,17 +40,18 @@ final class StaleFlows {
     private static final int REPLY = 2;
     private static final int ZONE = 18;
 
-    private final ServiceGround ground;
+    private final ServiceBaseConfig ground;
     private final Map<Entry, Set<Backend>> flows = new HashMap<>();
     private final Map<Entry, Set<Backend>> clients = new HashMap<>();
     private boolean whole;
 
-    StaleFlows(ServiceGround ground) {
+    StaleFlows(ServiceBaseConfig ground) {
         this.ground = ground;
     }
 
     /** Of a change: only where something was taken away, or a UDP port is new. */
-    static StaleFlows between(ServiceGround ground, List<Frontend> before, List<Frontend> after) {
+    static StaleFlows between(
+            ServiceBaseConfig ground, List<Frontend> before, List<Frontend> after) {
         var was = new StaleFlows(ground);
         var is = new StaleFlows(ground);
         before.forEach(was::keep);

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.authority;
+
+import io.selvedge.actors.entity.EntityId;
+import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.actors.entity.MessageChunks;
+import io.selvedge.actors.fabric.NodeDirectory;
+import io.selvedge.model.Intent;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+
+/** One thing that an intent changes in who is in the fabric. */
+sealed interface NodeSetChange {
+    /** About how much it takes in a message. */
+    int size();
+
+    record Admission(String node, String uid) implements NodeSetChange {
+        @Override
+        public int size() {
+            return MessageChunks.size(node, uid);
+        }
+    }
+
+    record Dismissal(String node) implements NodeSetChange {
+        @Override
+        public int size() {
+            return MessageChunks.size(node);
+        }
+    }
+
+    /** A Community or a service is there for the first time. */
+    record Naming(EntityId entity) implements NodeSetChange {
+        @Override
+        public int size() {
+            return MessageChunks.size(entity.id());
+        }
+    }
+
+    /** All that the Cluster has yet to hear. */
+    static List<NodeSetChange> between(NodeDirectory known, Intent intent) {
+        var changes = new ArrayList<NodeSetChange>();
+        known.members()
+                .forEach((name, member) -> {
+                    if (member.wanted() && !intent.nodes().containsKey(name)) {
+                        changes.add(new Dismissal(name));
+                    }
+                });
+        var uids = new HashSet<String>();
+        known.members().values().forEach(member -> uids.add(member.uid()));
+        intent.nodes()
+                .forEach((name, node) -> {
+                    var member = known.members().get(name);
+                    boolean isNew =
+                            member == null && (node.uid().isEmpty() || uids.add(node.uid()));
+                    if (isNew || (member != null && !member.wanted())) {
+                        changes.add(new Admission(name, node.uid()));
+                    }
+                });
+        intent.communities()
+                .keySet()
+                .forEach(name -> name(EntityKind.COMMUNITY, name, known, changes));
+        intent.services().keySet().forEach(name -> name(EntityKind.SERVICE, name, known, changes));
+        return changes;
+    }
+
+    private static void name(
+            EntityKind kind, String name, NodeDirectory known, List<NodeSetChange> changes) {
+        var entity = new EntityId(kind, name);
+        if (!known.named().containsKey(entity.toString())) {
+            changes.add(new Naming(entity));
+        }
+    }
+}

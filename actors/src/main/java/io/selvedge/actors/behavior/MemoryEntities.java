@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.behavior;
+
+import io.selvedge.actors.authority.MemoryAuthority;
+import io.selvedge.actors.authority.MemoryAuthority.Faults;
+import io.selvedge.actors.behavior.EntityMessage.Outcome;
+import io.selvedge.actors.entity.CommandEnvelope;
+import io.selvedge.actors.entity.EntityId;
+import io.selvedge.actors.entity.Query;
+import io.selvedge.actors.entity.QueryResult;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * The entities of a fabric in memory, that answer at once. Its journal fails when told to. Owned by
+ * one thread.
+ */
+public final class MemoryEntities implements Entities {
+    private static final Faults FAILING = new Faults(1, 0, 0);
+
+    private final MemoryAuthority authority;
+    private int failures;
+
+    public MemoryEntities(MemoryAuthority authority) {
+        this.authority = authority;
+    }
+
+    /** Cuts off so many of the commands to come, behind some of their events. */
+    public void failNext(int times) {
+        failures = times;
+    }
+
+    @Override
+    public CompletionStage<Outcome> send(CommandEnvelope envelope) {
+        int before = authority.decided();
+        authority.send(envelope);
+        if (failures > 0) {
+            failures--;
+            authority.suffer(FAILING);
+            authority.deliver();
+            authority.suffer(Faults.NONE);
+            return CompletableFuture.failedFuture(new IOException("told to fail"));
+        }
+        authority.settle();
+        var problems = List.copyOf(authority.problems());
+        int decided = authority.decided() - before;
+        return CompletableFuture.completedFuture(
+                new Outcome(decided, problems, List.of(), authority.receipt(envelope)));
+    }
+
+    @Override
+    public <R extends QueryResult> CompletionStage<R> ask(EntityId entity, Query<R> query) {
+        return CompletableFuture.completedFuture(authority.query(entity, query));
+    }
+}

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.serialization;
+
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.selvedge.actors.command.FabricCommand;
+import io.selvedge.actors.command.NodeCommand;
+import io.selvedge.actors.command.TunnelCommand;
+import io.selvedge.actors.named.NamedCommand;
+
+/**
+ * How commands are named where any of them may stand. A name keeps its meaning: {@code
+ * cluster.intend} was an intent with all of its nodes, which older versions still take it for.
+ */
+@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "command")
+@JsonSubTypes({
+    @JsonSubTypes.Type(name = "cluster.intend-changes", value = FabricCommand.Intend.class),
+    @JsonSubTypes.Type(name = "cluster.allocate", value = FabricCommand.Allocate.class),
+    @JsonSubTypes.Type(name = "cluster.found", value = FabricCommand.Found.class),
+    @JsonSubTypes.Type(name = "cluster.fall-behind", value = FabricCommand.FallBehind.class),
+    @JsonSubTypes.Type(name = "node.declare", value = NodeCommand.Declare.class),
+    @JsonSubTypes.Type(name = "node.remove", value = NodeCommand.Remove.class),
+    @JsonSubTypes.Type(name = "node.grant", value = NodeCommand.Grant.class),
+    @JsonSubTypes.Type(name = "node.refuse", value = NodeCommand.Refuse.class),
+    @JsonSubTypes.Type(name = "node.found", value = NodeCommand.Found.class),
+    @JsonSubTypes.Type(name = "node.open", value = NodeCommand.Open.class),
+    @JsonSubTypes.Type(name = "node.take", value = NodeCommand.Take.class),
+    @JsonSubTypes.Type(name = "node.told", value = NodeCommand.Told.class),
+    @JsonSubTypes.Type(name = "tunnel.hear", value = TunnelCommand.Hear.class),
+    @JsonSubTypes.Type(name = "named.declare", value = NamedCommand.Declare.class),
+    @JsonSubTypes.Type(name = "named.remove", value = NamedCommand.Remove.class),
+    @JsonSubTypes.Type(name = "named.found", value = NamedCommand.Found.class)
+})
+interface CommandMixin {}

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.serialization;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudAccess;
+import java.util.SortedSet;
+
+/** What few nodes are is only in their events. */
+interface NodeIntentMixin {
+    @JsonInclude(JsonInclude.Include.NON_EMPTY)
+    @JsonSetter(nulls = Nulls.AS_EMPTY)
+    SortedSet<Cidr> blocks();
+
+    @JsonInclude(JsonInclude.Include.NON_NULL)
+    CloudAccess access();
+
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT)
+    int publicPort();
+}

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.serialization;
+
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.selvedge.actors.entity.PublishedRecords;
+import io.selvedge.actors.fabric.KeyHolders;
+import io.selvedge.actors.fabric.NodeDirectory;
+
+/** How answers are named between cloud nodes. */
+@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "result")
+@JsonSubTypes({
+    @JsonSubTypes.Type(name = "standing", value = PublishedRecords.class),
+    @JsonSubTypes.Type(name = "directory", value = NodeDirectory.class),
+    @JsonSubTypes.Type(name = "key-holders", value = KeyHolders.class)
+})
+interface QueryResultMixin {}

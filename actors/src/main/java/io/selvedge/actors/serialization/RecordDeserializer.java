@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.serialization;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.deser.std.StdDeserializer;
+import com.fasterxml.jackson.databind.node.BinaryNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import io.selvedge.model.Bytes;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.wire.MalformedRecord;
+import java.io.IOException;
+
+/** The record that a journal's bytes are; nothing beside them counts. */
+final class RecordDeserializer extends StdDeserializer<SignedRecord> {
+    RecordDeserializer() {
+        super(SignedRecord.class);
+    }
+
+    @Override
+    public SignedRecord deserialize(JsonParser parser, DeserializationContext context)
+            throws IOException {
+        var bytes = parser.readValueAsTree().get("bytes");
+        try {
+            return switch (bytes) {
+                case TextNode hex -> SignedRecord.parse(Bytes.ofHex(hex.textValue()));
+                case BinaryNode binary -> SignedRecord.parse(Bytes.of(binary.binaryValue()));
+                case null, default ->
+                        context.reportInputMismatch(this, "a record without its bytes");
+            };
+        } catch (MalformedRecord malformed) {
+            return context.reportInputMismatch(this, "%s", malformed.getMessage());
+        }
+    }
+}

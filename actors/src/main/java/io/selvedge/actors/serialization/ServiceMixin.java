@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.serialization;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
+import java.util.List;
+import java.util.SortedMap;
+
+/** What the first services did not have is only in the events of those that do. */
+@JsonInclude(JsonInclude.Include.NON_NULL)
+interface ServiceMixin {
+    /** Of a pod, whose events are many: only what is said. */
+    @JsonInclude(JsonInclude.Include.NON_EMPTY)
+    interface OfTraits {
+        @JsonSetter(nulls = Nulls.AS_EMPTY)
+        String zone();
+
+        @JsonSetter(nulls = Nulls.AS_EMPTY)
+        String hostname();
+
+        @JsonSetter(nulls = Nulls.AS_EMPTY)
+        List<String> forNodes();
+
+        @JsonSetter(nulls = Nulls.AS_EMPTY)
+        List<String> forZones();
+
+        @JsonSetter(nulls = Nulls.AS_EMPTY)
+        SortedMap<String, Integer> targets();
+    }
+}

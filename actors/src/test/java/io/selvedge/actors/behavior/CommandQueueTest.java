@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.behavior;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import akka.actor.testkit.typed.javadsl.BehaviorTestKit;
+import akka.actor.typed.javadsl.Behaviors;
+import io.selvedge.actors.behavior.EntityMessage.Next;
+import io.selvedge.actors.behavior.EntityMessage.Order;
+import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.actors.entity.IntentVersion;
+import io.selvedge.actors.named.NamedCommand;
+import java.util.ArrayList;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Test;
+
+/** An entity hears a message when it is done with the one before, in their order. */
+class CommandQueueTest {
+    @Test
+    void whatComesMeanwhileWaitsForItsTurn() {
+        var heard = new ArrayList<EntityMessage>();
+        var gate = new AtomicReference<CommandQueue>();
+        var entity =
+                BehaviorTestKit.create(
+                        Behaviors.<EntityMessage>setup(context -> {
+                            gate.set(new CommandQueue(context.getSelf()));
+                            return Behaviors.intercept(
+                                    gate::get,
+                                    Behaviors.receiveMessage(message -> {
+                                        heard.add(message);
+                                        return Behaviors.same();
+                                    }));
+                        }));
+
+        entity.run(order(1));
+        entity.run(order(2));
+        entity.run(order(3));
+        assertThat(heard).containsExactly(order(1));
+
+        for (int turn = 2; turn <= 3; turn++) {
+            gate.get().done();
+            entity.selfInbox().expectMessage(new Next());
+            entity.run(new Next());
+            assertThat(heard).hasSize(turn).endsWith(order(turn));
+        }
+        gate.get().done();
+        assertThat(entity.selfInbox().hasMessages()).isFalse();
+    }
+
+    private static EntityMessage order(int revision) {
+        var mandate = new IntentVersion(1, revision);
+        return new Order(new NamedCommand.Remove(EntityKind.COMMUNITY, mandate), null);
+    }
+}

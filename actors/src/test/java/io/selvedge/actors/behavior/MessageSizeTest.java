@@ -1,0 +1,247 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.behavior;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.serialization.SerializationExtension;
+import com.typesafe.config.ConfigFactory;
+import io.selvedge.actors.allocation.NodeKeys;
+import io.selvedge.actors.authority.CheapSigner;
+import io.selvedge.actors.authority.EntityCores;
+import io.selvedge.actors.command.FabricCommand;
+import io.selvedge.actors.command.NodeCommand;
+import io.selvedge.actors.command.TunnelCommand;
+import io.selvedge.actors.entity.CommandEnvelope;
+import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.actors.named.NamedCommand;
+import io.selvedge.actors.serialization.JournalModule;
+import io.selvedge.actors.sharding.Sharding;
+import io.selvedge.model.Bytes;
+import io.selvedge.model.Cause;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.Hlc;
+import io.selvedge.model.IkeKey;
+import io.selvedge.model.Intent;
+import io.selvedge.model.Intent.CommunityIntent;
+import io.selvedge.model.Intent.FabricIntent;
+import io.selvedge.model.Intent.NodeIntent;
+import io.selvedge.model.Intent.PodPool;
+import io.selvedge.model.Intent.ServiceIntent;
+import io.selvedge.model.RecordKey;
+import io.selvedge.model.Report;
+import io.selvedge.model.Report.Stage;
+import io.selvedge.model.Report.Way;
+import io.selvedge.model.Role;
+import io.selvedge.model.Scope;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.Subject;
+import io.selvedge.model.TimestampedReport;
+import io.selvedge.replication.record.Sha256;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.wire.ReportMessage.Batch;
+import io.selvedge.wire.ReportMessage.Hello;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** What cloud nodes tell each other fits a frame of Artery, in a fabric of ten thousand nodes. */
+@Tag("slow")
+class MessageSizeTest {
+    private static final int NODES = 10_000;
+    private static final int TOGETHER = 100;
+
+    /** For the addresses of who sends and who receives. */
+    private static final int ENVELOPE = 4 * 1024;
+
+    private static final EntityCores CORES =
+            new EntityCores("beijing", new CheapSigner(new RecordKey(Bytes.of(new byte[32]))));
+    private static final ActorTestKit KIT =
+            ActorTestKit.create(
+                    ConfigFactory.parseString("selvedge.sharding.seal-key = \"5e5e\"")
+                            .withFallback(
+                                    ConfigFactory.parseResources(Sharding.class, "sharding.conf"))
+                            .withFallback(JournalModule.settings())
+                            .withFallback(ConfigFactory.load())
+                            .resolve());
+
+    @AfterAll
+    static void stop() {
+        KIT.shutdownTestKit();
+    }
+
+    @Test
+    void eachFitsAFrameWhateverTheSizeOfTheFabric() throws Exception {
+        var heaviest = new TreeMap<String, Integer>();
+        var before = entities();
+        var feed = new IntentReconciler(before, "beijing", new Random(1));
+        assertThat(feed.fulfil(wish(0, NODES))).allMatch(problem -> problem.contains("key"));
+        feed.fulfil(wish(NODES / 2, NODES + NODES / 2));
+        report(before);
+        before.heaviest().forEach((kind, size) -> heaviest.merge(kind, size, Math::max));
+
+        var lost = entities();
+        feed = new IntentReconciler(lost, "beijing", new Random(2));
+        feed.find(revocationsAndMore(before.published()));
+        assertThat(feed.published()).isNotEmpty();
+        lost.heaviest().forEach((kind, size) -> heaviest.merge(kind, size, Math::max));
+
+        System.out.printf("FIGURE largest messages of %d nodes, bytes: %s%n", NODES, heaviest);
+        assertThat(heaviest.keySet()).containsAll(commands());
+        long frame =
+                ConfigFactory.defaultReference()
+                        .getBytes(
+                                "selvedge.cluster.akka.remote.artery.advanced.maximum-frame-size");
+        assertThat(heaviest)
+                .allSatisfy((kind, size) ->
+                        assertThat(size).as(kind).isLessThan((int) frame - ENVELOPE));
+    }
+
+    private static WeighedEntities entities() {
+        var serialization = SerializationExtension.get(KIT.system());
+        return new WeighedEntities(
+                CORES,
+                message -> serialization.serialize(message).get().length,
+                KIT.<EntityMessage.Sight>createTestProbe().ref());
+    }
+
+    /**
+     * What a lost authority finds of its former self: much for the Cluster, a little for others.
+     */
+    private static List<SignedRecord> revocationsAndMore(List<SignedRecord> published) {
+        return Stream.concat(
+                        published.stream()
+                                .filter(record -> !(record.scope() instanceof Scope.OfNode)),
+                        published.stream()
+                                .filter(record -> record.scope() instanceof Scope.OfNode)
+                                .limit(NODES / 10))
+                .toList();
+    }
+
+    /** All that entities may be told. */
+    private static List<String> commands() {
+        return Stream.of(
+                        FabricCommand.class,
+                        NodeCommand.class,
+                        TunnelCommand.class,
+                        NamedCommand.class)
+                .flatMap(family -> Arrays.stream(family.getPermittedSubclasses()))
+                .map(command ->
+                        command.getEnclosingClass().getSimpleName() + "." + command.getSimpleName())
+                .toList();
+    }
+
+    /** A node reports of one tunnel as much as may wait, as wordily as it can. */
+    private static void report(WeighedEntities entities) {
+        var node = new Subject("beijing", uid(NODES)).toString();
+        var at = Instant.EPOCH;
+        entities.send(new CommandEnvelope(node, new NodeCommand.Open(new Hello(1, 0), at)));
+        var cause = new Cause("雨".repeat(240), Collections.nCopies(4, "雨".repeat(240)));
+        var peer = new Subject("beijing", uid(NODES + 1));
+        for (int number = 1; number <= 129; number++) {
+            var report = new Report.Tunnel(peer, Stage.MOVED, Way.DIRECT, cause);
+            var reported = new TimestampedReport(at, new Hlc(number, 0), report);
+            var batch = new Batch(1, 1, number, List.of(reported));
+            entities.send(new CommandEnvelope(node, new NodeCommand.Take(batch, at)));
+            entities.cutOff(EntityKind.TUNNEL);
+        }
+    }
+
+    /** Nodes from one number to another, two of which have the same keys. */
+    private static IntentReconciler.Wish wish(int from, int to) {
+        var nodes = new TreeMap<String, NodeIntent>();
+        var keys = new TreeMap<String, NodeKeys>();
+        var communities = new TreeMap<String, CommunityIntent>();
+        var services = new TreeMap<String, ServiceIntent>();
+        for (int node = from; node < to; node++) {
+            var name = "edge-" + node + ".plant.example.com";
+            nodes.put(name, node(name, node));
+            keys.put(name, keys(Math.max(node, from + 1)));
+            var line = "line-" + node / TOGETHER;
+            communities.merge(
+                    line,
+                    new CommunityIntent(line, new TreeSet<>(List.of("beijing." + name))),
+                    (one, other) ->
+                            new CommunityIntent(line, union(one.members(), other.members())));
+            if (node % TOGETHER == 0) {
+                services.put("shop/till-" + node, service("till-" + node, name));
+            }
+        }
+        var pool = new PodPool(Cidr.parse("10.128.0.0/10"), 26);
+        var fabric =
+                new FabricIntent(
+                        "beijing",
+                        new TreeSet<>(List.of(pool.cidr())),
+                        new TreeSet<>(List.of(Cidr.parse("10.96.0.0/16"))),
+                        new TreeMap<>(),
+                        new TreeSet<>(List.of(pool)));
+        return new IntentReconciler.Wish(
+                new Intent(fabric, nodes, communities, services), keys, routes());
+    }
+
+    private static SortedSet<String> union(SortedSet<String> one, SortedSet<String> other) {
+        var union = new TreeSet<>(one);
+        union.addAll(other);
+        return union;
+    }
+
+    private static NodeIntent node(String name, int number) {
+        return new NodeIntent(
+                name,
+                number % 2 == 0 ? uid(number) : "",
+                new TreeSet<>(List.of(Role.EDGE)),
+                "site" + number / 10,
+                "cn-north-1a",
+                "cn-north-1",
+                new TreeSet<>(),
+                List.of());
+    }
+
+    private static ServiceIntent service(String name, String node) {
+        SortedMap<String, SortedSet<ServiceSpec.Pod>> pods =
+                new TreeMap<>(
+                        Map.of(
+                                node,
+                                new TreeSet<>(
+                                        List.of(new ServiceSpec.Pod(null, "till-0", null, null)))));
+        return new ServiceIntent(
+                ServiceSpec.gone("shop", name)
+                        .reachedBy(
+                                List.of(),
+                                new TreeSet<>(
+                                        List.of(new ServiceSpec.Port("", "UDP", 53, 5353, 0)))),
+                pods);
+    }
+
+    /** A connector reaches the pods of all nodes. */
+    private static SortedSet<Cidr> routes() {
+        var routes = new TreeSet<Cidr>();
+        for (int node = 0; node < NODES; node++) {
+            routes.add(Cidr.parse("10.%d.%d.0/24".formatted(node >> 8, node & 0xff)));
+        }
+        return routes;
+    }
+
+    private static String uid(int node) {
+        return "%08x-7f3a-4c5b-9d2e-1a2b3c4d5e6f".formatted(node);
+    }
+
+    private static NodeKeys keys(int node) {
+        var record = Sha256.of(Bytes.of(uid(node).getBytes(StandardCharsets.UTF_8)));
+        var ike = Bytes.of(Arrays.copyOf(record.toArray(), 91));
+        return new NodeKeys(new RecordKey(record), new IkeKey(ike));
+    }
+}

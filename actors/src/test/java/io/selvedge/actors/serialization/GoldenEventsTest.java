@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.serialization;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.serialization.SerializationExtension;
+import akka.serialization.SerializerWithStringManifest;
+import akka.serialization.Serializers;
+import akka.serialization.jackson.JacksonObjectMapperProvider;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.typesafe.config.ConfigFactory;
+import io.selvedge.actors.authority.Journals;
+import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.actors.fabric.FabricEvent;
+import io.selvedge.actors.named.NamedEvent;
+import io.selvedge.actors.named.NamedState;
+import io.selvedge.actors.node.NodeEvent;
+import io.selvedge.actors.tunnel.TunnelEvent;
+import io.selvedge.model.Report;
+import java.io.IOException;
+import java.io.NotSerializableException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Every event as the first release writes it. The files never change; with {@code
+ * -Dselvedge.golden.write=true} files that do not exist yet are written.
+ */
+class GoldenEventsTest {
+    private static final Path FOLDER = Path.of("src/test/resources/golden");
+    private static final ActorTestKit KIT =
+            ActorTestKit.create(
+                    JournalModule.settings().withFallback(ConfigFactory.load()).resolve());
+    private static final ObjectMapper JSON =
+            JacksonObjectMapperProvider.get(KIT.system())
+                    .getOrCreate("jackson-json", Optional.empty());
+
+    @AfterAll
+    static void stop() {
+        KIT.shutdownTestKit();
+    }
+
+    /** An event, and its golden file. */
+    record Golden(String name, Object event) {
+        String text() throws IOException {
+            return Files.readString(file(), UTF_8);
+        }
+
+        Path file() {
+            return FOLDER.resolve("events").resolve(name + ".json");
+        }
+    }
+
+    static Stream<Golden> events() {
+        return EventExamples.families().entrySet().stream()
+                .flatMap(family -> goldens(family.getKey(), family.getValue()));
+    }
+
+    static Stream<Golden> eventsAndReports() {
+        return Stream.concat(events(), goldens("Report", EventExamples.reports()));
+    }
+
+    private static Stream<Golden> goldens(String family, List<?> events) {
+        return events.stream()
+                .map(event -> new Golden(family + "." + event.getClass().getSimpleName(), event));
+    }
+
+    static Stream<Class<?>> types() {
+        return Stream.of(
+                        FabricEvent.class,
+                        NodeEvent.class,
+                        TunnelEvent.class,
+                        NamedEvent.class,
+                        Report.class)
+                .flatMap(family -> Stream.of(family.getPermittedSubclasses()));
+    }
+
+    @ParameterizedTest
+    @MethodSource("eventsAndReports")
+    void eventsAreReadAndWrittenAsEver(Golden golden) throws IOException {
+        var event = golden.event();
+        if (Boolean.getBoolean("selvedge.golden.write") && Files.notExists(golden.file())) {
+            Files.writeString(golden.file(), pretty(event), UTF_8);
+        }
+
+        assertThat(pretty(event)).isEqualTo(golden.text());
+        assertThat(JSON.readValue(golden.text(), event.getClass())).isEqualTo(event);
+        assertThat(JSON.readValue(golden.text(), event.getClass().getInterfaces()[0]))
+                .isEqualTo(event);
+    }
+
+    @ParameterizedTest
+    @MethodSource("types")
+    void everyEventHasAGolden(Class<?> type) {
+        assertThat(eventsAndReports()).extracting(Golden::event).hasAtLeastOneElementOfType(type);
+    }
+
+    @ParameterizedTest
+    @MethodSource("eventsAndReports")
+    void whatLaterVersionsAddIsPassedOver(Golden golden) throws IOException {
+        var later = golden.text().replaceFirst("\\{", "{ \"addedLater\" : [ 1 ],");
+
+        assertThat(JSON.readValue(later, golden.event().getClass())).isEqualTo(golden.event());
+    }
+
+    @ParameterizedTest
+    @MethodSource("events")
+    void theSerializerOfTheJournalKeepsEvents(Golden golden) {
+        assertThat(throughTheJournal(golden.event())).isEqualTo(golden.event());
+    }
+
+    /** A row has the name that its class had when it was written. */
+    @ParameterizedTest
+    @MethodSource("manifests")
+    void everyManifestIsReadForEver(String manifest, String name) throws IOException {
+        var golden = events().filter(one -> one.name().equals(name)).findFirst().orElseThrow();
+        var serialization = SerializationExtension.get(KIT.system());
+        int serializer = serialization.findSerializerFor(golden.event()).identifier();
+
+        assertThat(
+                        serialization
+                                .deserialize(golden.text().getBytes(UTF_8), serializer, manifest)
+                                .get())
+                .isEqualTo(golden.event());
+    }
+
+    @ParameterizedTest
+    @MethodSource("events")
+    void everyManifestIsNoted(Golden golden) throws IOException {
+        var serializer = SerializationExtension.get(KIT.system()).findSerializerFor(golden.event());
+        var manifest = Serializers.manifestFor(serializer, golden.event());
+
+        assertThat(manifests())
+                .as("add the line; and the former name, if it is one, to FormerNames")
+                .anySatisfy(
+                        noted -> assertThat(noted.get()).containsExactly(manifest, golden.name()));
+    }
+
+    static Stream<Arguments> manifests() throws IOException {
+        return Files.readAllLines(FOLDER.resolve("manifests.txt")).stream()
+                .filter(line -> !line.startsWith("#"))
+                .map(line -> Arguments.of((Object[]) ("io.selvedge." + line).split(" ", 2)));
+    }
+
+    /** As the first release writes them, behind every hundredth event. */
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    io.selvedge.actors.community.CommunityState$Unknown | {"state":"unknown",STAND}
+                    io.selvedge.actors.community.CommunityState$Wanted | {"state":"wanted",MANDATE,"community":{"name":"line","members":["beijing/uid-1"]},STAND}
+                    io.selvedge.actors.service.ServiceState$Removed | {"state":"removed",MANDATE,STAND}
+                    """)
+    void snapshotsOfNamedRecordsAreReadForEver(String manifest, String text)
+            throws NotSerializableException {
+        var written =
+                text.replace(
+                                "STAND",
+                                "\"stand\":{\"epoch\":1,\"sequence\":9,\"found\":0,\"records\":{}}")
+                        .replace("MANDATE", "\"mandate\":{\"epoch\":1,\"revision\":7}");
+        var serialization = SerializationExtension.get(KIT.system());
+        int serializer = serialization.serializerFor(NamedState.class).identifier();
+        var state = serialization.deserialize(written.getBytes(UTF_8), serializer, manifest).get();
+
+        assertThat(state).isInstanceOf(NamedState.class);
+        assertThat(((NamedState) state).published().sequence()).isEqualTo(9);
+        assertThat(new String(serialization.serialize(state).get(), UTF_8)).isEqualTo(written);
+    }
+
+    /** Snapshots: every state that a fabric's life leads to comes back as it was. */
+    @Test
+    void theSerializerOfTheJournalKeepsStates() {
+        var authority = Journals.lived();
+        for (var id : authority.journals().keySet()) {
+            var state = authority.state(id);
+            assertThat(throughTheJournal(state)).as("%s", id).isEqualTo(state);
+        }
+        assertThat(authority.journals().keySet())
+                .extracting(id -> id.kind())
+                .contains(EntityKind.values());
+    }
+
+    private static Object throughTheJournal(Object value) {
+        var serialization = SerializationExtension.get(KIT.system());
+        var serializer = serialization.findSerializerFor(value);
+        String manifest = ((SerializerWithStringManifest) serializer).manifest(value);
+        var bytes = serialization.serialize(value).get();
+        return serialization.deserialize(bytes, serializer.identifier(), manifest).get();
+    }
+
+    private static String pretty(Object event) throws JsonProcessingException {
+        return JSON.writerWithDefaultPrettyPrinter().writeValueAsString(event) + "\n";
+    }
+}

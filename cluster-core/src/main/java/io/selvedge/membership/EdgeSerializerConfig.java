@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.membership;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigUtil;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+
+/**
+ * An actor system's configuration without the serializers that only the authority needs. Akka loads
+ * all that the class path offers when a system starts, and Jackson and the rest with them:
+ * megabytes on an edge, for nothing.
+ */
+public final class EdgeSerializerConfig {
+    private static final String SERIALIZERS = "akka.actor.serializers";
+    private static final String IDENTIFIERS = "akka.actor.serialization-identifiers";
+    private static final String BINDINGS = "akka.actor.serialization-bindings";
+
+    private static final List<String> AUTHORITYS =
+            List.of(
+                    "akka.cluster.client.",
+                    "akka.cluster.ddata.",
+                    "akka.cluster.pubsub.",
+                    "akka.cluster.sharding.",
+                    "akka.cluster.singleton.",
+                    "akka.cluster.typed.",
+                    "akka.persistence.",
+                    "akka.projection.",
+                    "akka.serialization.jackson.",
+                    "akka.stream.serialization.");
+
+    private EdgeSerializerConfig() {}
+
+    public static Config of(Config full) {
+        var dropped = new HashSet<String>();
+        var trimmed = new HashMap<String, Object>();
+        // Akka lays what it is given over its defaults: a name can be given away, but not taken.
+        for (var serializer : full.getConfig(SERIALIZERS).root().entrySet()) {
+            var name = serializer.getKey();
+            var type = serializer.getValue().unwrapped().toString();
+            if (isAuthoritys(type)) {
+                dropped.add(name);
+                trimmed.put(path(SERIALIZERS, name), AbsentSerializer.class.getName());
+                if (full.hasPath(path(IDENTIFIERS, type))) {
+                    var identifier = full.getInt(path(IDENTIFIERS, type));
+                    trimmed.put(path(AbsentSerializer.IDENTIFIERS, name), identifier);
+                }
+            }
+        }
+        for (var binding : full.getConfig(BINDINGS).root().entrySet()) {
+            if (dropped.contains(binding.getValue().unwrapped().toString())) {
+                trimmed.put(path(BINDINGS, binding.getKey()), "none");
+            }
+        }
+        return ConfigFactory.parseMap(trimmed).withFallback(full);
+    }
+
+    private static String path(String parent, String key) {
+        return parent + "." + ConfigUtil.quoteString(key);
+    }
+
+    private static boolean isAuthoritys(String serializer) {
+        return AUTHORITYS.stream().anyMatch(serializer::startsWith);
+    }
+}

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.membership;
+
+import java.net.Socket;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.CertificateException;
+import java.security.cert.PKIXBuilderParameters;
+import java.security.cert.TrustAnchor;
+import java.security.cert.X509Certificate;
+import java.util.Set;
+import javax.net.ssl.CertPathTrustManagerParameters;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509ExtendedTrustManager;
+
+/**
+ * Believes whom a CA has signed, whatever the clock says here or said there: each certificate is
+ * looked at as of its own last moment. So a node whose certificate ran out in a cut can be given a
+ * new one.
+ */
+final class NoExpiryTrustManager extends X509ExtendedTrustManager {
+    private final Set<TrustAnchor> anchors;
+
+    NoExpiryTrustManager(KeyStore trusted) throws GeneralSecurityException {
+        this.anchors = new PKIXBuilderParameters(trusted, null).getTrustAnchors();
+    }
+
+    private X509ExtendedTrustManager asOf(X509Certificate[] chain) throws CertificateException {
+        try {
+            var parameters = new PKIXBuilderParameters(anchors, null);
+            parameters.setDate(chain[0].getNotAfter());
+            parameters.setRevocationEnabled(false); // records say who is revoked
+            var trust = TrustManagerFactory.getInstance("PKIX");
+            trust.init(new CertPathTrustManagerParameters(parameters));
+            return (X509ExtendedTrustManager) trust.getTrustManagers()[0];
+        } catch (GeneralSecurityException unusable) {
+            throw new CertificateException(unusable);
+        }
+    }
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String type)
+            throws CertificateException {
+        asOf(chain).checkClientTrusted(chain, type);
+    }
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)
+            throws CertificateException {
+        asOf(chain).checkClientTrusted(chain, type, socket);
+    }
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
+            throws CertificateException {
+        asOf(chain).checkClientTrusted(chain, type, engine);
+    }
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String type)
+            throws CertificateException {
+        asOf(chain).checkServerTrusted(chain, type);
+    }
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
+            throws CertificateException {
+        asOf(chain).checkServerTrusted(chain, type, socket);
+    }
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
+            throws CertificateException {
+        asOf(chain).checkServerTrusted(chain, type, engine);
+    }
+
+    @Override
+    public X509Certificate[] getAcceptedIssuers() {
+        return anchors.stream().map(TrustAnchor::getTrustedCert).toArray(X509Certificate[]::new);
+    }
+}

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.model;
+
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+
+/** What somebody may have meant who named something that there is not. */
+public final class DidYouMean {
+    private static final int NEAR_MAX = 3;
+
+    private DidYouMean() {}
+
+    /** Known names that nearly are this one, the nearest first. */
+    public static List<String> near(String name, Collection<String> known) {
+        record Near(String name, int distance) {}
+        int tolerated = Math.max(1, name.length() / 3);
+        return known.stream()
+                .filter(each -> Math.abs(each.length() - name.length()) <= tolerated)
+                .map(each -> new Near(each, distance(name, each)))
+                .filter(each -> each.distance() <= tolerated)
+                .sorted(Comparator.comparingInt(Near::distance).thenComparing(Near::name))
+                .limit(NEAR_MAX)
+                .map(Near::name)
+                .toList();
+    }
+
+    /** As {@code did you mean edge1?}. */
+    public static String question(Collection<String> near) {
+        return "did you mean %s?".formatted(String.join(" or ", near));
+    }
+
+    /** How many letters to change, add, leave out or swap with the next (Damerau, 1964). */
+    private static int distance(String one, String other) {
+        var table = new int[one.length() + 1][other.length() + 1];
+        for (int i = 0; i <= one.length(); i++) {
+            for (int j = 0; j <= other.length(); j++) {
+                table[i][j] = i == 0 || j == 0 ? i + j : step(table, one, other, i, j);
+            }
+        }
+        return table[one.length()][other.length()];
+    }
+
+    private static int step(int[][] table, String one, String other, int i, int j) {
+        char a = one.charAt(i - 1);
+        char b = other.charAt(j - 1);
+        int least =
+                Math.min(
+                        table[i - 1][j - 1] + (a == b ? 0 : 1),
+                        Math.min(table[i - 1][j], table[i][j - 1]) + 1);
+        boolean swapped = i > 1 && j > 1 && a == other.charAt(j - 2) && b == one.charAt(i - 2);
+        return swapped ? Math.min(least, table[i - 2][j - 2] + 1) : least;
+    }
+}

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.paths;
+
+import io.selvedge.model.IpAddress;
+import io.selvedge.plan.IpsecResource.Connection;
+import io.selvedge.plan.PeerPlan;
+import io.selvedge.plan.PeerPlan.Daemon;
+import io.selvedge.plan.Plan;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/** What a node sees of its paths. Immutable. */
+public final class ObservedPaths {
+    private final List<IkeSa> relay;
+    private final List<IkeSa> direct;
+    private final SortedSet<String> routes;
+    private final Map<String, List<IkeSa>> relayByPeer;
+    private final Map<String, List<IkeSa>> directByPeer;
+
+    /**
+     * Of one moment.
+     *
+     * @param relay the associations with connectors
+     * @param direct the associations with members of a Community, and of the backbone
+     * @param routes keys of the path routes that stand
+     */
+    public ObservedPaths(List<IkeSa> relay, List<IkeSa> direct, SortedSet<String> routes) {
+        this.relay = List.copyOf(relay);
+        this.direct = List.copyOf(direct);
+        this.routes = Collections.unmodifiableSortedSet(new TreeSet<>(routes));
+        this.relayByPeer = byPeer(relay);
+        this.directByPeer = byPeer(direct);
+    }
+
+    private static Map<String, List<IkeSa>> byPeer(List<IkeSa> associations) {
+        var byPeer = new HashMap<String, List<IkeSa>>();
+        for (var association : associations) {
+            var peer = IkeSas.peerOf(association.connection());
+            if (peer != null) {
+                byPeer.computeIfAbsent(peer, _ -> new ArrayList<>(1)).add(association);
+            }
+        }
+        return byPeer;
+    }
+
+    public List<IkeSa> relay() {
+        return relay;
+    }
+
+    public List<IkeSa> direct() {
+        return direct;
+    }
+
+    public SortedSet<String> routes() {
+        return routes;
+    }
+
+    /**
+     * The same, where an association that carries just what a plan wants has the name that it would
+     * have by the plan. Its daemon named it when the peer came, by the first connection that
+     * fitted, which may have been one of an earlier plan.
+     */
+    public ObservedPaths adoptedBy(Plan plan) {
+        return new ObservedPaths(
+                adopted(Daemon.RELAY, relay, plan), adopted(Daemon.DIRECT, direct, plan), routes);
+    }
+
+    private static List<IkeSa> adopted(Daemon daemon, List<IkeSa> associations, Plan plan) {
+        var wanted = new HashMap<String, Connection>();
+        for (var peer : plan.peers().values()) {
+            if (peer.daemon() == daemon && peer.connection() != null) {
+                wanted.put(peer.name(), peer.connection());
+            }
+        }
+        return associations.stream()
+                .map(association -> association.split(plan.ownAddress()))
+                .map(association -> {
+                    var connection = wanted.get(IkeSas.peerOf(association.connection()));
+                    return connection != null
+                                    && !connection.name().equals(association.connection())
+                                    && IkeSas.isAsPlanned(association, connection)
+                            ? association.named(connection.name())
+                            : association;
+                })
+                .toList();
+    }
+
+    /** Those of one daemon. */
+    public List<IkeSa> of(Daemon daemon) {
+        return switch (daemon) {
+            case RELAY -> relay;
+            case DIRECT -> direct;
+        };
+    }
+
+    /** Those with one peer, planned now or before. */
+    public List<IkeSa> with(PeerPlan peer) {
+        var byPeer = peer.daemon() == Daemon.RELAY ? relayByPeer : directByPeer;
+        return Collections.unmodifiableList(byPeer.getOrDefault(peer.name(), List.of()));
+    }
+
+    /** The children of the relay's associations, by the fabric address of their peer. */
+    public Map<IpAddress, List<IkeSa.Child>> relayChildren(Plan plan) {
+        var children = new HashMap<IpAddress, List<IkeSa.Child>>();
+        for (var peer : plan.peers().values()) {
+            for (var association : relayByPeer.getOrDefault(peer.name(), List.of())) {
+                var all = children.computeIfAbsent(peer.address(), _ -> new ArrayList<>());
+                all.addAll(association.children());
+                all.addAll(association.transit());
+            }
+        }
+        return children;
+    }
+}

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan.service;
+
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.ServiceSpec.Condition;
+import io.selvedge.model.ServiceSpec.Nearness;
+import io.selvedge.plan.service.EndpointSelector.Verdict;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * An endpoint as a name lists it. Unlike a {@link EndpointSelector}, a name leaves out only what is
+ * not ready: the peers of a StatefulSet have to know of each other in a cut, too.
+ *
+ * @param nearness the first step that it shares with this node; {@code ALL} where none is asked for
+ */
+public record DnsEndpoint(Candidate candidate, Verdict verdict, Nearness nearness) {
+    /** Those that have no name come last. */
+    private static final List<Verdict> RANKS =
+            List.of(
+                    Verdict.CHOSEN,
+                    Verdict.SHAKY,
+                    Verdict.DEAD,
+                    Verdict.OUT_OF_REACH,
+                    Verdict.DRAINING,
+                    Verdict.UNREADY,
+                    Verdict.GONE);
+
+    /** The better first. */
+    public static final Comparator<DnsEndpoint> ORDER =
+            Comparator.comparingInt((DnsEndpoint each) -> RANKS.indexOf(each.verdict))
+                    .thenComparing(DnsEndpoint::nearness);
+
+    static DnsEndpoint of(
+            Candidate candidate, ServiceSpec spec, boolean nearest, EndpointLocality around) {
+        var pod = candidate.pod();
+        var steps =
+                !spec.options().nearness().isEmpty()
+                        ? spec.options().nearness()
+                        : nearest ? List.of(Nearness.values()) : List.<Nearness>of();
+        return new DnsEndpoint(
+                candidate,
+                verdict(candidate, spec, around),
+                steps.stream()
+                        .filter(step -> around.shares(step, pod.node(), pod.traits().zone()))
+                        .findFirst()
+                        .orElse(Nearness.ALL));
+    }
+
+    /** Whether it is in answers at all. */
+    public boolean isNamed() {
+        return RANKS.indexOf(verdict) <= RANKS.indexOf(Verdict.OUT_OF_REACH);
+    }
+
+    private static Verdict verdict(Candidate candidate, ServiceSpec spec, EndpointLocality around) {
+        var condition = candidate.pod().traits().condition();
+        if (candidate.isGone()) {
+            return Verdict.GONE;
+        }
+        if (condition != Condition.READY && !spec.options().unreadyServe()) {
+            return condition == Condition.DRAINING ? Verdict.DRAINING : Verdict.UNREADY;
+        }
+        var route = around.route(candidate.pod().node(), candidate.address());
+        return route.way() == EndpointLocality.Way.NONE
+                ? Verdict.OUT_OF_REACH
+                : switch (route.link().state()) {
+                    case SOUND -> Verdict.CHOSEN;
+                    case SHAKY -> Verdict.SHAKY;
+                    case FALLEN, DEAD -> Verdict.DEAD;
+                };
+    }
+}

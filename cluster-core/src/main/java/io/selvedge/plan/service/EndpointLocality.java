@@ -1,0 +1,287 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan.service;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.ServiceSpec.Nearness;
+import io.selvedge.model.Subject;
+import io.selvedge.plan.Connectors;
+import io.selvedge.plan.FilterResource;
+import io.selvedge.plan.Plan;
+import io.selvedge.replication.trust.View;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** How all that may answer for a service lies, as seen from one node at one moment. Immutable. */
+public final class EndpointLocality {
+    private final View view;
+    private final Plan plan;
+    private final NodeGrant own;
+    private final ServiceBaseConfig ground;
+    private final Map<Subject, PeerLink> links;
+    private final NavigableSet<Cidr> reached;
+    private final @Nullable Subject connector;
+
+    private EndpointLocality(
+            View view,
+            Plan plan,
+            NodeGrant own,
+            ServiceBaseConfig ground,
+            Map<Subject, PeerLink> links,
+            NavigableSet<Cidr> reached) {
+        this.view = view;
+        this.plan = plan;
+        this.own = own;
+        this.ground = ground;
+        this.links = Map.copyOf(links);
+        this.reached = reached;
+        this.connector =
+                own.isConnector()
+                        ? null
+                        : Connectors.leadingTo(plan.self(), view).stream()
+                                .filter(each -> plan.peers().containsKey(each))
+                                .findFirst()
+                                .orElse(null);
+    }
+
+    /** How packets get to an endpoint. */
+    public enum Way {
+        HERE,
+        TUNNEL,
+        /** To what is no node of the fabric, in clear. */
+        UNDERLAY,
+        /** The filter lets none pass. */
+        NONE
+    }
+
+    /**
+     * @param to the address that packets are given: of a host at the end of a tunnel, its gateway
+     */
+    record Route(Way way, IpAddress to, PeerLink link) {}
+
+    /**
+     * Null where the node serves no services.
+     *
+     * @param plan that the machine holds
+     * @param former is spared work where the filter is the same
+     */
+    @SuppressWarnings("ReferenceEquality") // a plan shares its filter with the former
+    public static @Nullable EndpointLocality of(
+            View view, Plan plan, Map<Subject, PeerLink> links, @Nullable EndpointLocality former) {
+        var grant = view.grant(plan.self());
+        var ground =
+                former != null && former.plan == plan ? former.ground : ServiceBaseConfig.of(plan);
+        if (grant == null || ground == null) {
+            return null;
+        }
+        return new EndpointLocality(
+                view,
+                plan,
+                grant.payload(),
+                ground,
+                links,
+                former != null && former.plan == plan ? former.reached : reached(plan, ground));
+    }
+
+    /** The same, and also where another's proxy serves: names are answered there, too. */
+    static @Nullable EndpointLocality ofNames(View view, Plan plan, Map<Subject, PeerLink> links) {
+        var grant = view.grant(plan.self());
+        return grant == null || !plan.cni().isEmpty()
+                ? of(view, plan, links, null)
+                : new EndpointLocality(
+                        view,
+                        plan,
+                        grant.payload(),
+                        ServiceBaseConfig.FOREIGN,
+                        links,
+                        new TreeSet<>());
+    }
+
+    /** What the filter lets own pods talk to. */
+    private static NavigableSet<Cidr> reached(Plan plan, ServiceBaseConfig ground) {
+        var reached = new TreeSet<Cidr>();
+        for (var pods : ground.pods()) {
+            for (var planned :
+                    plan.filter().subMap("pair " + pods + " ", "pair " + pods + "!").values()) {
+                if (planned.resource() instanceof FilterResource.Pair pair) {
+                    reached.add(pair.destination());
+                }
+            }
+        }
+        return reached;
+    }
+
+    public ServiceBaseConfig ground() {
+        return ground;
+    }
+
+    View view() {
+        return view;
+    }
+
+    Subject self() {
+        return plan.self();
+    }
+
+    NodeGrant own() {
+        return own;
+    }
+
+    @Nullable NodeGrant grant(@Nullable Subject node) {
+        var grant = node == null ? null : view.grant(node);
+        return grant == null ? null : grant.payload();
+    }
+
+    boolean isOwnPod(IpAddress address) {
+        return holds(ground.pods(), address);
+    }
+
+    Route route(@Nullable Subject node, IpAddress address) {
+        if (isOwnPod(address)) {
+            return new Route(Way.HERE, address, PeerLink.SOUND);
+        }
+        if (isReached(address) || ground.pods().isEmpty()) {
+            return new Route(
+                    Way.TUNNEL, address, link(node != null ? node : view.podsIn(address.asCidr())));
+        }
+        if (isOfOverlay(address) || !address.isOfUseToOthers()) {
+            return new Route(Way.NONE, address, PeerLink.SOUND);
+        }
+        if (self().equals(node)) {
+            return new Route(Way.HERE, address, PeerLink.SOUND);
+        }
+        var gateway = gateway(node, address);
+        // A node's own address may be anybody's on this LAN.
+        return gateway == null
+                ? new Route(node == null ? Way.UNDERLAY : Way.NONE, address, PeerLink.SOUND)
+                : new Route(Way.TUNNEL, gateway, link(node));
+    }
+
+    /** By which a host is reached through a tunnel; null where it is not. */
+    private @Nullable IpAddress gateway(@Nullable Subject node, IpAddress host) {
+        var grant = grant(node);
+        var settings = view.settings();
+        var gateway =
+                grant == null || settings == null || settings.payload().cloud().attaches(grant)
+                        ? plan.cloud().hosts().others().get(host)
+                        : Cidr.gatewayFor(host, grant.podCidrs()).orElse(null);
+        return gateway != null && isReached(gateway) ? gateway : null;
+    }
+
+    private boolean isReached(IpAddress address) {
+        // Prefixes of nodes lie apart, but that of a whole cloud may hold its connector's.
+        var before = reached.floor(address.asCidr());
+        return (before != null && before.contains(address))
+                || holds(plan.cloud().hosts().far(), address);
+    }
+
+    /** No host has such an address: an endpoint there would lead pods to the fabric's own ports. */
+    private boolean isOfOverlay(IpAddress address) {
+        var settings = view.settings();
+        return settings != null
+                && (holds(settings.payload().clusterCidrs(), address)
+                        || holds(ground.ranges(), address)
+                        || settings.payload().fabricCidr().contains(address));
+    }
+
+    /** What is no peer lies behind the connector. The farther of both ends' words counts. */
+    private PeerLink link(@Nullable Subject node) {
+        var by = node != null && plan.peers().containsKey(node) ? node : connector;
+        var link = by == null ? PeerLink.SOUND : links.getOrDefault(by, PeerLink.SOUND);
+        int said = by == null ? 0 : view.links(by).distances().getOrDefault(self(), 0);
+        return said > link.distance() ? new PeerLink(link.state(), said, link.since()) : link;
+    }
+
+    /**
+     * @param zone of an endpoint whose node this one does not know
+     */
+    boolean shares(Nearness what, @Nullable Subject node, String zone) {
+        var there = grant(node);
+        return switch (what) {
+            case NODE -> self().equals(node);
+            case SITE -> there != null && own.site().equals(there.site());
+            case ZONE ->
+                    !own.zone().isEmpty() && own.zone().equals(there == null ? zone : there.zone());
+            case REGION ->
+                    there != null && !own.region().isEmpty() && own.region().equals(there.region());
+            case ALL -> true;
+        };
+    }
+
+    /** The nodes that lie otherwise than before; null when all may. */
+    @Nullable Set<Subject> movedSince(EndpointLocality before, Set<Subject> rewritten) {
+        if (!standing().equals(before.standing())
+                || !ground.equals(before.ground)
+                || !Objects.equals(connector, before.connector)
+                || !Objects.equals(view.settings(), before.view.settings())
+                || (own.isEdge() && !plan.cloud().hosts().equals(before.plan.cloud().hosts()))) {
+            return null;
+        }
+        var moved = new HashSet<Subject>();
+        for (var node : rewritten) {
+            if (!Objects.equals(grant(node), before.grant(node))
+                    || !link(node).equals(before.link(node))) {
+                moved.add(node);
+            }
+        }
+        return addLinked(before, moved)
+                        && before.addLinked(this, moved)
+                        && !moved.contains(connector)
+                ? moved
+                : null;
+    }
+
+    /** All of the own grant that a choice of endpoints looks at. */
+    private List<Object> standing() {
+        return List.of(own.name(), own.roles(), own.site(), own.zone(), own.region());
+    }
+
+    /** Adds whom this reaches otherwise than another does; false when that cannot be told. */
+    private boolean addLinked(EndpointLocality other, Set<Subject> moved) {
+        links.forEach((peer, link) -> {
+            if (!link.equals(other.links.getOrDefault(peer, PeerLink.SOUND))) {
+                moved.add(peer);
+            }
+        });
+        if (isOfSamePlan(other)) {
+            return true;
+        }
+        plan.peers().keySet().stream()
+                .filter(peer -> !other.plan.peers().containsKey(peer))
+                .forEach(moved::add);
+        for (var prefix : reached) {
+            if (!other.reached.contains(prefix)) {
+                var node = view.podsIn(prefix);
+                node = node == null ? other.view.podsIn(prefix) : node;
+                if (node == null) {
+                    return false;
+                }
+                moved.add(node);
+            }
+        }
+        return true;
+    }
+
+    @SuppressWarnings("ReferenceEquality") // a shortcut
+    private boolean isOfSamePlan(EndpointLocality other) {
+        return plan == other.plan;
+    }
+
+    private static boolean holds(Collection<Cidr> prefixes, IpAddress address) {
+        for (var prefix : prefixes) {
+            if (prefix.contains(address)) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

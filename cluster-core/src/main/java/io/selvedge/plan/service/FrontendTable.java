@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan.service;
+
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.LocalPods;
+import io.selvedge.model.Subject;
+import io.selvedge.plan.service.Frontend.Backend;
+import io.selvedge.plan.service.Frontend.Entry;
+import io.selvedge.replication.service.Services;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The frontends of one node, carried from change to change. It keeps none of them: what a change
+ * touches is planned twice, as it was and as it is. Owned by one thread.
+ */
+public final class FrontendTable {
+    /** Of more services than these, it is cheaper to look at the machine. */
+    private static final int TOUCHED_MAX = 1_000;
+
+    private static final String HOSTS = "the host's network";
+
+    /** By service and node. */
+    private final Map<String, SortedMap<Subject, List<LocalPods.Entry>>> claims = new HashMap<>();
+
+    /** By service; several may name one port. */
+    private final SortedMap<String, Map<Entry, Backend>> hostPorts = new TreeMap<>();
+
+    private Services services;
+    private EndpointLocality around;
+
+    /** All frontends, as they were and as they are, of the services in which any differs. */
+    public record Change(List<Frontend> before, List<Frontend> after) {
+        public boolean isEmpty() {
+            return before.isEmpty() && after.isEmpty();
+        }
+    }
+
+    public FrontendTable(Services services, EndpointLocality around) {
+        this.services = services;
+        this.around = around;
+        around.view()
+                .grants()
+                .keySet()
+                .forEach(node -> claim(node, LocalPods.NONE, around.view().pods(node)));
+    }
+
+    /** Null for a service that is not. */
+    public @Nullable ServicePlanner planner(String service) {
+        var believed = services.get(service);
+        return believed == null
+                ? null
+                : new ServicePlanner(
+                        believed.spec(),
+                        claims.getOrDefault(service, Collections.emptySortedMap()),
+                        around);
+    }
+
+    /** Those of which some node says that a pod is at an address. */
+    public SortedSet<String> claimedAt(IpAddress address) {
+        var node = around.view().podsIn(address.asCidr());
+        var names = new TreeSet<String>();
+        for (var entry : (node == null ? LocalPods.NONE : around.view().pods(node)).entries()) {
+            if (entry.address().equals(address)) {
+                names.add(entry.service());
+            }
+        }
+        return names;
+    }
+
+    public EndpointLocality around() {
+        return around;
+    }
+
+    /** Gives all frontends, one after the other. Needed once before {@link #next}. */
+    public void forEach(Consumer<Frontend> taker) {
+        hostPorts.clear();
+        services.names().forEach(service -> plan(service).forEach(taker));
+        hosts().forEach(taker);
+    }
+
+    /** Goes on to what is so now; null when any frontend may be another, so that all are needed. */
+    public @Nullable Change next(Services now, EndpointLocality there) {
+        var rewritten = there.view().rewrittenSince(around.view());
+        var touched = touched(now, there, rewritten);
+        var before = new HashMap<String, List<Frontend>>();
+        var hostsBefore = hosts();
+        if (touched != null) {
+            touched.forEach(service -> before.put(service, plan(service)));
+        }
+        rewritten.forEach(node -> claim(node, around.view().pods(node), there.view().pods(node)));
+        services = now;
+        around = there;
+        if (touched == null) {
+            return null;
+        }
+        var change = new Change(new ArrayList<>(), new ArrayList<>());
+        touched.forEach(
+                service -> note(before.getOrDefault(service, List.of()), plan(service), change));
+        note(hostsBefore, hosts(), change);
+        return change;
+    }
+
+    private static void note(List<Frontend> before, List<Frontend> after, Change change) {
+        if (!before.equals(after)) {
+            change.before().addAll(before);
+            change.after().addAll(after);
+        }
+    }
+
+    private @Nullable SortedSet<String> touched(
+            Services now, EndpointLocality there, Set<Subject> rewritten) {
+        var moved = there.movedSince(around, rewritten);
+        if (moved == null) {
+            return null;
+        }
+        var touched = new TreeSet<>(now.changedSince(services));
+        touched.addAll(now.perhapsOn(moved));
+        for (var node : Stream.concat(moved.stream(), rewritten.stream()).toList()) {
+            var before = around.view().pods(node).entries();
+            var after = there.view().pods(node).entries();
+            var same =
+                    moved.contains(node) ? new HashSet<LocalPods.Entry>() : new HashSet<>(before);
+            same.retainAll(new HashSet<>(after));
+            Stream.concat(before.stream(), after.stream())
+                    .filter(entry -> !same.contains(entry))
+                    .forEach(entry -> touched.add(entry.service()));
+        }
+        return touched.size() > TOUCHED_MAX ? null : touched;
+    }
+
+    private void claim(Subject node, LocalPods before, LocalPods after) {
+        for (var entry : before.entries()) {
+            claims.computeIfPresent(
+                    entry.service(),
+                    (_, byNode) -> {
+                        byNode.remove(node);
+                        return byNode.isEmpty() ? null : byNode;
+                    });
+        }
+        for (var entry : after.entries()) {
+            claims.computeIfAbsent(entry.service(), _ -> new TreeMap<>())
+                    .computeIfAbsent(node, _ -> new ArrayList<>())
+                    .add(entry);
+        }
+    }
+
+    private List<Frontend> plan(String service) {
+        var planner = planner(service);
+        var ports = planner == null ? Map.<Entry, Backend>of() : planner.hostPorts();
+        if (ports.isEmpty()) {
+            hostPorts.remove(service);
+        } else {
+            hostPorts.put(service, ports);
+        }
+        return planner == null ? List.of() : planner.frontends();
+    }
+
+    private List<Frontend> hosts() {
+        var all = new LinkedHashMap<Entry, Backend>();
+        hostPorts.values().forEach(ports -> ports.forEach(all::putIfAbsent));
+        return all.entrySet().stream()
+                .map(port ->
+                        new Frontend(
+                                HOSTS,
+                                port.getKey(),
+                                List.of(port.getValue()),
+                                List.of(),
+                                0,
+                                List.of()))
+                .toList();
+    }
+}

@@ -1,0 +1,301 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan.service;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.LocalPods;
+import io.selvedge.model.LocalPods.Claim;
+import io.selvedge.model.LocalPods.Entry;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.ServiceSpec.Condition;
+import io.selvedge.model.Subject;
+import io.selvedge.model.Version;
+import io.selvedge.plan.service.RunningPod.Readiness;
+import io.selvedge.replication.service.Services;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a node says of its pods (S3). That one is gone or cannot be ready it says at once. That one
+ * is ready, when no kubelet tells it so, it says only where the API evidently does not hear of it;
+ * and it says so until the API has a newer version that agrees, so that there is no gap between the
+ * two. Owned by one thread; times are milliseconds of a clock that never jumps.
+ */
+public final class LocalPodReporter {
+    /** In which an API that hears of a new pod lists it, ready or not. */
+    static final long PATIENCE_MILLIS = 10_000;
+
+    /** Half of the time after which Kubernetes takes all pods of a silent node for not ready. */
+    static final long UNHEARD_MILLIS = 20_000;
+
+    /** In which a kubelet that is back has told the API of its pods. */
+    static final long GRACE_MILLIS = 60_000;
+
+    /** What fits a record, with its head. */
+    private static final int BYTES_MAX = 15_000;
+
+    private static final int ENTRY_BYTES = 56;
+
+    private final Subject self;
+    private final Set<String> concerned = new TreeSet<>();
+    private Map<Entry, Long> seenAt = Map.of();
+    private Services services = Services.NONE;
+    private Set<Life> lives = Set.of();
+    private LocalPods said;
+    private boolean cutOff;
+    private long contactSince;
+    private long due = Long.MAX_VALUE;
+
+    /** What the services of a pod are found by. */
+    private record Life(String id, Map<String, String> labels) {}
+
+    /**
+     * @param said by a former process of this node
+     */
+    public LocalPodReporter(Subject self, LocalPods said, long now) {
+        this.self = self;
+        this.said = said;
+        this.contactSince = now;
+    }
+
+    /** When it may say something else by itself; {@link Long#MAX_VALUE} for never. */
+    public long due() {
+        return due;
+    }
+
+    /**
+     * What is to be said now.
+     *
+     * @param alone whether no packet passes to the cloud
+     * @param pods the node's pod CIDRs; of other addresses it says nothing
+     * @param seconds of the wall clock, for people
+     */
+    public LocalPods next(
+            Services now,
+            List<RunningPod> running,
+            Collection<Cidr> pods,
+            boolean alone,
+            long millis,
+            long seconds) {
+        if (alone != cutOff) {
+            cutOff = alone;
+            contactSince = millis;
+        }
+        long turns = contactSince + (cutOff ? UNHEARD_MILLIS : GRACE_MILLIS);
+        boolean unheard = millis < turns ? said.unheard() : cutOff;
+        due = millis < turns && unheard != cutOff ? turns : Long.MAX_VALUE;
+        findConcerned(now, running);
+        var round = new Round(running, pods, unheard, millis, seconds);
+        concerned.removeIf(service -> !round.tell(now.get(service)));
+        seenAt = round.seen;
+        var entries = fitting(round.entries, round.echoes);
+        said = new LocalPods(entries, unheard && !entries.isEmpty());
+        return said;
+    }
+
+    /** Adds all that may be; a round takes out those that are not. */
+    private void findConcerned(Services now, List<RunningPod> running) {
+        var changed = now.changedSince(services);
+        var namespaces = running.stream().map(RunningPod::namespace).collect(Collectors.toSet());
+        var here = changed.size() > 1 ? now.perhapsOn(List.of(self)) : changed;
+        changed.stream()
+                .filter(service ->
+                        here.contains(service) || namespaces.contains(namespace(service)))
+                .forEach(concerned::add);
+        var born =
+                running.stream()
+                        .filter(pod -> !lives.contains(life(pod)))
+                        .map(RunningPod::namespace)
+                        .collect(Collectors.toSet());
+        if (!born.isEmpty()) {
+            now.names()
+                    .filter(service -> born.contains(namespace(service)))
+                    .forEach(concerned::add);
+        }
+        services = now;
+        lives = running.stream().map(LocalPodReporter::life).collect(Collectors.toSet());
+    }
+
+    private static Life life(RunningPod pod) {
+        return new Life(pod.id(), pod.labels());
+    }
+
+    private static String namespace(String service) {
+        return service.substring(0, Math.max(0, service.indexOf('/')));
+    }
+
+    /** Where not all fit, what claims nothing is left out first, and then what the API says too. */
+    private static SortedSet<Entry> fitting(SortedSet<Entry> all, Set<Entry> echoes) {
+        var fitting = new TreeSet<Entry>();
+        int bytes = 0;
+        for (var entry :
+                all.stream()
+                        .sorted(
+                                Comparator.comparing((Entry each) -> each.claim() == Claim.RUNNING)
+                                        .thenComparing(echoes::contains))
+                        .toList()) {
+            bytes += entry.service().length() + entry.pod().length() + ENTRY_BYTES;
+            if (bytes <= BYTES_MAX) {
+                fitting.add(entry);
+            }
+        }
+        return fitting;
+    }
+
+    /** One look at all services that concern the node. */
+    private final class Round {
+        private final SortedSet<Entry> entries = new TreeSet<>(Entry.BY_POD);
+        private final Set<Entry> echoes = new TreeSet<>(Entry.BY_POD);
+        private final Map<Entry, Entry> formers = new TreeMap<>(Entry.BY_POD);
+        private final Map<Entry, Long> seen = new TreeMap<>(Entry.BY_POD);
+        private final List<RunningPod> running;
+        private final Collection<Cidr> pods;
+        private final boolean unheard;
+        private final long millis;
+        private final long seconds;
+
+        Round(
+                List<RunningPod> running,
+                Collection<Cidr> pods,
+                boolean unheard,
+                long millis,
+                long seconds) {
+            this.running = running;
+            this.pods = pods;
+            this.unheard = unheard;
+            this.millis = millis;
+            this.seconds = seconds;
+            said.entries().forEach(entry -> formers.put(entry, entry));
+        }
+
+        /** False when it does not concern the node. */
+        boolean tell(Services.@Nullable Believed service) {
+            if (service == null) {
+                return false;
+            }
+            var listed =
+                    service.spec().pods().stream()
+                            .filter(pod -> self.equals(pod.node()) && !pod.name().isEmpty())
+                            .toList();
+            var members = running.stream().filter(pod -> pod.belongsTo(service.spec())).toList();
+            for (var pod : members) {
+                pod.addresses().stream()
+                        .filter(this::isOwn)
+                        .forEach(address -> runs(service, listed, pod, address));
+            }
+            for (var pod : listed) {
+                var address = pod.address();
+                if (address != null
+                        && isOwn(address)
+                        && pod.traits().condition() != Condition.UNREADY) {
+                    var gone = entry(service, pod.name(), address);
+                    if (!entries.contains(gone)) {
+                        say(gone, Claim.GONE, service.version());
+                    }
+                }
+            }
+            return !listed.isEmpty() || !members.isEmpty();
+        }
+
+        private void runs(
+                Services.Believed service,
+                List<ServiceSpec.Pod> listed,
+                RunningPod pod,
+                IpAddress address) {
+            var fresh = entry(service, pod.name(), address);
+            var former = formers.get(fresh);
+            var before = former == null || former.claim() == Claim.GONE ? fresh : former;
+            var basis =
+                    cutOff && before.claim() == Claim.READY ? service.version() : before.basis();
+            var namesakes = listed.stream().filter(each -> each.name().equals(pod.name())).toList();
+            var api =
+                    namesakes.stream()
+                            .filter(each ->
+                                    each.address() == null || address.equals(each.address()))
+                            .map(each -> each.traits().condition())
+                            .findFirst()
+                            .orElse(null);
+            if (api == Condition.READY) {
+                echoes.add(fresh);
+            }
+            boolean unanswered = basis.equals(service.version());
+            boolean vouched = before.claim() == Claim.READY && (unanswered || unheard);
+            var readiness =
+                    service.spec().options().unreadyServe() ? Readiness.READY : pod.readiness();
+            if (readiness == Readiness.UNREADY) {
+                say(
+                        before,
+                        api == null || api == Condition.UNREADY ? Claim.RUNNING : Claim.UNREADY,
+                        basis);
+                return;
+            }
+            boolean ready =
+                    switch (api) {
+                        case READY -> unheard && (cutOff || (vouched && unanswered));
+                        case DRAINING -> vouched && unheard;
+                        case UNREADY -> readiness == Readiness.READY || (vouched && unheard);
+                        case null ->
+                                vouched
+                                        || ((unanswered || hasMoved(namesakes, address))
+                                                && (readiness == Readiness.READY
+                                                        || cutOff
+                                                        || hasWaited(fresh)));
+                    };
+            say(
+                    before,
+                    ready ? Claim.READY : Claim.RUNNING,
+                    ready && !vouched ? service.version() : basis);
+        }
+
+        private boolean hasMoved(List<ServiceSpec.Pod> namesakes, IpAddress address) {
+            return namesakes.stream()
+                    .anyMatch(each ->
+                            each.address() != null && each.address().isV6() == address.isV6());
+        }
+
+        private boolean hasWaited(Entry entry) {
+            long first = seenAt.getOrDefault(entry, millis);
+            seen.put(entry, first);
+            if (millis < first + PATIENCE_MILLIS) {
+                due = Math.min(due, first + PATIENCE_MILLIS);
+            }
+            return millis >= first + PATIENCE_MILLIS;
+        }
+
+        private void say(Entry of, Claim claim, Version basis) {
+            var former = formers.get(of);
+            if (former == null || former.claim() != claim) {
+                entries.add(new Entry(of.service(), of.pod(), of.address(), claim, basis, seconds));
+            } else {
+                entries.add(
+                        claim == Claim.GONE
+                                ? former
+                                : new Entry(
+                                        of.service(),
+                                        of.pod(),
+                                        of.address(),
+                                        claim,
+                                        basis,
+                                        former.since()));
+            }
+        }
+
+        private Entry entry(Services.Believed service, String pod, IpAddress address) {
+            return new Entry(
+                    service.spec().id(), pod, address, Claim.RUNNING, service.version(), seconds);
+        }
+
+        private boolean isOwn(IpAddress address) {
+            return pods.stream().anyMatch(own -> own.contains(address));
+        }
+    }
+}

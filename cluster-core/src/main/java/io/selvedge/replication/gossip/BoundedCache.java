@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.gossip;
+
+import java.util.LinkedHashMap;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** A bounded number of values that were computed or asked for lately. Owned by one thread. */
+public final class BoundedCache<K, V> {
+    private final int max;
+    private final LinkedHashMap<K, V> values = new LinkedHashMap<>(16, 0.75f, true);
+
+    public BoundedCache(int max) {
+        this.max = max;
+    }
+
+    public @Nullable V get(K key) {
+        return values.get(key);
+    }
+
+    public void put(K key, V value) {
+        values.put(key, value);
+        if (values.size() > max) {
+            values.pollFirstEntry();
+        }
+    }
+
+    public V get(K key, Function<K, V> compute) {
+        var known = values.get(key);
+        if (known != null) {
+            return known;
+        }
+        var computed = compute.apply(key);
+        put(key, computed);
+        return computed;
+    }
+}

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.gossip;
+
+import io.selvedge.model.RecordType;
+import io.selvedge.replication.index.IndexEntry;
+import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.ScopeIndex;
+import io.selvedge.replication.index.SlotRecords;
+import io.selvedge.replication.record.SignedRecord;
+import java.time.Instant;
+import java.util.Collection;
+import org.jspecify.annotations.Nullable;
+
+/** Sends new records on at once: to a few neighbours, each of whom does the same. */
+final class EagerPush {
+    /** Services from hubs that are passed on: at once, and in each second. */
+    static final int SERVICES_AT_ONCE = 32;
+
+    private static final int SERVICES_PER_SECOND = 8;
+
+    private final TokenBucket services =
+            new TokenBucket(SERVICES_PER_SECOND, SERVICES_AT_ONCE, Instant.EPOCH);
+    private final RecordSet records;
+    private final ReplicatedScopes kept;
+    private final Neighbourhood neighbourhood;
+    private final GossipSettings settings;
+
+    EagerPush(
+            RecordSet records,
+            ReplicatedScopes kept,
+            Neighbourhood neighbourhood,
+            GossipSettings settings) {
+        this.records = records;
+        this.kept = kept;
+        this.neighbourhood = neighbourhood;
+        this.settings = settings;
+    }
+
+    /**
+     * Puts a record that is held now in line for those it is to go to.
+     *
+     * @param from who sent it; null when it was made here
+     */
+    void news(SignedRecord record, @Nullable Neighbour from, GossipEffects turn) {
+        var index = records.index(record.scope());
+        boolean urgent = record.header().type().equals(RecordType.REVOCATION);
+        if (index == null
+                || (from != null
+                        && !urgent
+                        && (kept.isCatchingUp(index.hash(), turn.tick)
+                                || isBulk(index, from, turn)))) {
+            return;
+        }
+        var entry = SlotRecords.of(IndexEntry.of(record));
+        turn.targets(index.scope(), urgent, () -> targets(index, urgent, from, turn))
+                .forEach(target -> neighbourhood.offer(target, index, entry));
+    }
+
+    private Collection<Neighbour> targets(
+            ScopeIndex index, boolean urgent, @Nullable Neighbour from, GossipEffects turn) {
+        var covering =
+                neighbourhood.all().stream()
+                        .filter(each -> each != from && neighbourhood.hears(each, index))
+                        .filter(each -> urgent || !neighbourhood.isEcho(from, each, turn.now))
+                        .toList();
+        var told =
+                FanOut.of(settings, urgent, kept.all(), neighbourhood.site())
+                        .choose(covering, from, turn.random);
+        if (from == null || kept.all()) {
+            neighbourhood.confirm(told);
+        }
+        return told;
+    }
+
+    /**
+     * Of thousands of services each neighbour would get each several times, on links that may be
+     * metered: summaries find who lacks any.
+     */
+    private boolean isBulk(ScopeIndex index, Neighbour from, GossipEffects turn) {
+        if (kept.all() || !index.scope().isShelf() || !from.nearness().hub()) {
+            return false;
+        }
+        if (services.isEmpty(turn.now)) {
+            return true;
+        }
+        services.take(1);
+        return false;
+    }
+}

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.index;
+
+import io.selvedge.model.Scope;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** The indexes of the scopes of which something is held, by scope and by scope hash. */
+final class ScopeIndexes {
+    private static final Comparator<ScopeIndex> BY_HASH =
+            (a, b) -> Long.compareUnsigned(a.hash(), b.hash());
+
+    private final Map<Scope, ScopeIndex> byScope = new HashMap<>();
+    private final List<ScopeIndex> byHash = new ArrayList<>();
+
+    /** In the order of scope hashes. A view. */
+    List<ScopeIndex> all() {
+        return Collections.unmodifiableList(byHash);
+    }
+
+    /** As {@link #all}, of those whose hashes lie in the range. */
+    List<ScopeIndex> within(Buckets.Range range) {
+        int from = range.after() == null ? 0 : firstBehind(range.after());
+        int to = range.upTo() == null ? byHash.size() : firstBehind(range.upTo());
+        return all().subList(from, Math.max(from, to));
+    }
+
+    SortedSet<Scope> scopes() {
+        return new TreeSet<>(byScope.keySet());
+    }
+
+    @Nullable ScopeIndex get(Scope scope) {
+        return byScope.get(scope);
+    }
+
+    /** The one of the scope with this hash. */
+    @Nullable ScopeIndex get(long hash) {
+        int last = firstBehind(hash) - 1;
+        return last >= 0 && byHash.get(last).hash() == hash ? byHash.get(last) : null;
+    }
+
+    private int firstBehind(long hash) {
+        int low = 0;
+        int high = byHash.size();
+        while (low < high) {
+            int middle = (low + high) >>> 1;
+            if (Long.compareUnsigned(byHash.get(middle).hash(), hash) <= 0) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        return low;
+    }
+
+    ScopeIndex open(Scope scope) {
+        var known = byScope.get(scope);
+        if (known != null) {
+            return known;
+        }
+        var index = new ScopeIndex(scope);
+        add(index);
+        return index;
+    }
+
+    void close(ScopeIndex empty) {
+        byScope.remove(empty.scope());
+        byHash.remove(Collections.binarySearch(byHash, empty, BY_HASH));
+    }
+
+    ScopeIndexes copy() {
+        var copy = new ScopeIndexes();
+        byHash.forEach(index -> copy.add(index.copy()));
+        return copy;
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof ScopeIndexes that && byScope.equals(that.byScope);
+    }
+
+    @Override
+    public int hashCode() {
+        return byScope.hashCode();
+    }
+
+    private void add(ScopeIndex index) {
+        byScope.put(index.scope(), index);
+        int at = Collections.binarySearch(byHash, index, BY_HASH);
+        byHash.add(at < 0 ? -at - 1 : at, index);
+    }
+}

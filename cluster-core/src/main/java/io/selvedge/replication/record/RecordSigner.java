@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.record;
+
+import io.selvedge.model.Bytes;
+import io.selvedge.model.RecordKey;
+import java.security.PrivateKey;
+import java.security.interfaces.EdECPrivateKey;
+import org.bouncycastle.math.ec.rfc8032.Ed25519;
+
+/**
+ * The {@link Signer} of production: an Ed25519 key pair (RFC 8032). Safe to share between threads.
+ */
+public final class RecordSigner implements Signer {
+    private final byte[] secret;
+    private final RecordKey key;
+
+    /**
+     * With both halves of a pair.
+     *
+     * @throws IllegalArgumentException when the private one is no Ed25519 key
+     */
+    public RecordSigner(PrivateKey privateKey, RecordKey key) {
+        this.secret = secretOf(privateKey);
+        this.key = key;
+    }
+
+    private static byte[] secretOf(PrivateKey key) {
+        var secret = key instanceof EdECPrivateKey known ? known.getBytes().orElse(null) : null;
+        if (secret == null || secret.length != Ed25519.SECRET_KEY_SIZE) {
+            throw new IllegalArgumentException(
+                    "the record key cannot sign; it must be an Ed25519 key");
+        }
+        return secret;
+    }
+
+    @Override
+    public RecordKey key() {
+        return key;
+    }
+
+    @Override
+    public Bytes sign(Bytes bytes) {
+        byte[] signature = new byte[Ed25519.SIGNATURE_SIZE];
+        byte[] message = bytes.toArray();
+        byte[] own = key.bytes().toArray();
+        Ed25519.sign(secret, 0, own, 0, message, 0, message.length, signature, 0);
+        return Bytes.of(signature);
+    }
+}

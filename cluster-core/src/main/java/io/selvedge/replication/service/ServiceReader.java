@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.service;
+
+import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordType;
+import io.selvedge.model.Scope;
+import io.selvedge.model.ServiceParts;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.Slot;
+import io.selvedge.model.Subject;
+import io.selvedge.model.Version;
+import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.Trust;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds what is believed of services among the records that are held: of each part, the word of the
+ * first authority without limits that has one. Reads only what changed, until trust does. Owned by
+ * one thread.
+ */
+public final class ServiceReader {
+    private static final Version NONE = new Version(0, 0);
+
+    private final Set<Subject> changed = new HashSet<>();
+    private Services services = Services.NONE;
+    private @Nullable List<RecordKey> writers;
+
+    /** A record on a shelf is held now, or is no more. */
+    public void note(SignedRecord record) {
+        if (writers != null) {
+            changed.add(record.header().subject());
+        }
+    }
+
+    /** What is believed now; null while that is what was given last. */
+    public @Nullable Services read(RecordSet held, Trust trust) {
+        var heeded = trust.unlimited();
+        boolean anew = !heeded.equals(writers);
+        if (!anew && changed.isEmpty()) {
+            return null;
+        }
+        var change = (anew ? Services.NONE : services).change();
+        if (anew) {
+            Scope.OfService.SHELVES.forEach(shelf -> take(held.records(shelf), heeded, change));
+        } else {
+            changed.forEach(subject -> take(subject, held, heeded, change));
+        }
+        changed.clear();
+        writers = heeded;
+        services = change.done();
+        return services;
+    }
+
+    private static void take(
+            Subject subject, RecordSet held, List<RecordKey> heeded, Services.Change change) {
+        var part = ServiceParts.of(subject);
+        if (part != null) {
+            var rivals = new ArrayList<SignedRecord>();
+            for (var writer : heeded) {
+                rivals.addAll(
+                        held.records(
+                                new Slot(
+                                        Scope.OfService.of(part),
+                                        RecordType.SERVICE_SPEC,
+                                        subject,
+                                        writer)));
+            }
+            take(rivals, heeded, change.put(part, null, NONE));
+        }
+    }
+
+    /** The last word is that of who counts first; two of one slot prove that neither counts. */
+    private static void take(
+            List<SignedRecord> records, List<RecordKey> heeded, Services.Change change) {
+        for (var writer : heeded.reversed()) {
+            var bySlot =
+                    records.stream()
+                            .filter(record -> record.header().writer().equals(writer))
+                            .collect(Collectors.groupingBy(SignedRecord::slotHash));
+            for (var slot : bySlot.values()) {
+                var record = slot.getFirst();
+                var part = ServiceParts.of(record.header().subject());
+                if (slot.size() == 1
+                        && part != null
+                        && record.scope().equals(Scope.OfService.of(part))
+                        && record.statement().map(DecodedRecord::payload).orElse(null)
+                                instanceof ServiceSpec spec
+                        && spec.id().equals(ServiceParts.serviceOf(part))) {
+                    change.put(part, spec, record.version());
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.trust;
+
+import io.selvedge.model.Payload;
+import io.selvedge.model.Subject;
+import io.selvedge.model.Version;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.trust.View.Believed;
+import java.util.Collection;
+import java.util.Comparator;
+import org.jspecify.annotations.Nullable;
+
+/** What an authority says within its limits; of claims that contradict, the first one counts. */
+record AuthorityClaim<P extends Payload>(
+        AuthorityPriority rank, Subject subject, Version version, P payload)
+        implements Comparable<AuthorityClaim<?>> {
+    private static final Comparator<AuthorityClaim<?>> ORDER =
+            Comparator.<AuthorityClaim<?>, AuthorityPriority>comparing(AuthorityClaim::rank)
+                    .thenComparing(AuthorityClaim::subject)
+                    .thenComparing(AuthorityClaim::version, Comparator.reverseOrder());
+
+    /** The first claim of a kind among the statements of one scope, or null. */
+    static <P extends Payload> @Nullable AuthorityClaim<P> first(
+            Class<P> kind, Collection<DecodedRecord> scope, Trust trust) {
+        var rosters = Rosters.of(scope);
+        AuthorityClaim<P> first = null;
+        for (var statement : scope) {
+            var rank = kind.isInstance(statement.payload()) ? trust.rank(statement) : null;
+            if (rank != null && trust.fits(statement) && !rosters.isDead(statement.header())) {
+                var header = statement.header();
+                var says = kind.cast(statement.payload());
+                var claim = new AuthorityClaim<>(rank, header.subject(), header.version(), says);
+                first = first == null || claim.compareTo(first) < 0 ? claim : first;
+            }
+        }
+        return first;
+    }
+
+    Believed<P> believed() {
+        return Believed.of(payload, subject, version);
+    }
+
+    @Override
+    public int compareTo(AuthorityClaim<?> other) {
+        return ORDER.compare(this, other);
+    }
+}

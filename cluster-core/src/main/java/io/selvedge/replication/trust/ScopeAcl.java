@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.trust;
+
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.Scope;
+import io.selvedge.model.Subject;
+import java.util.Collections;
+import java.util.function.Predicate;
+
+/**
+ * The scopes that a node's grant lets it see: at least those that it subscribes to. Decided one by
+ * one, for a connector is asked by thousands.
+ *
+ * @param all every scope; {@code scopes} then need not be asked
+ */
+public record ScopeAcl(boolean all, Predicate<Scope> scopes) {
+    public static final ScopeAcl ALL = new ScopeAcl(true, _ -> true);
+    private static final ScopeAcl NONE = new ScopeAcl(false, _ -> false);
+
+    static ScopeAcl of(Subject node, View view) {
+        var grant = view.grant(node);
+        if (grant == null) {
+            return NONE;
+        }
+        var own = grant.payload();
+        return own.isEdge() ? new ScopeAcl(false, scope -> sees(node, own, scope, view)) : ALL;
+    }
+
+    public boolean covers(Scope scope) {
+        return all || scopes.test(scope);
+    }
+
+    private static boolean sees(Subject node, NodeGrant own, Scope scope, View view) {
+        return switch (scope) {
+            case Scope.Fabric() -> true;
+            case Scope.Site(var site) -> own.site().equals(site);
+            case Scope.OfCommunity(var name) -> own.communities().contains(name);
+            case Scope.OfService _ -> scope.isShelf();
+            case Scope.OfNode(var other) ->
+                    other.equals(node)
+                            || own.backbone().contains(other)
+                            || isMate(own, other, view)
+                            || isConnector(other, view);
+        };
+    }
+
+    /** By either's word: an edge does not hold all Communities of those it talks to. */
+    private static boolean isMate(NodeGrant own, Subject other, View view) {
+        var grant = view.grant(other);
+        return (grant != null
+                        && (grant.payload().site().equals(own.site())
+                                || !Collections.disjoint(
+                                        grant.payload().communities(), own.communities())))
+                || own.communities().stream().anyMatch(name -> lists(name, other, view));
+    }
+
+    private static boolean lists(String community, Subject node, View view) {
+        var record = view.communities().get(community);
+        return record != null && record.payload().members().contains(node);
+    }
+
+    private static boolean isConnector(Subject node, View view) {
+        var settings = view.settings();
+        return settings != null && settings.payload().connectors().containsKey(node);
+    }
+}

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.trust;
+
+import io.selvedge.model.LocalPods;
+import io.selvedge.model.Payload;
+import io.selvedge.model.PeerLatencies;
+import io.selvedge.model.Scope;
+import io.selvedge.model.Subject;
+import java.util.Objects;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What nodes say of their pods and links, as far as it is believed: each of itself, and of pods
+ * only within its grant. Read from a view when it is asked for, as few are.
+ */
+final class SelfReportedState {
+    private SelfReportedState() {}
+
+    static LocalPods pods(View view, Subject node) {
+        var grant = view.grant(node);
+        var said = said(view, node, LocalPods.class);
+        if (grant == null || said == null) {
+            return LocalPods.NONE;
+        }
+        var entries = new TreeSet<>(said.entries());
+        return entries.removeIf(entry ->
+                grant.payload().podCidrs().stream().noneMatch(own -> own.contains(entry.address())))
+                ? new LocalPods(entries, said.unheard())
+                : said;
+    }
+
+    static PeerLatencies links(View view, Subject node) {
+        return Objects.requireNonNullElse(
+                said(view, node, PeerLatencies.class), PeerLatencies.NONE);
+    }
+
+    static <P extends Payload> @Nullable P said(View view, Subject node, Class<P> kind) {
+        for (var statement : view.held(new Scope.OfNode(node))) {
+            if (kind.isInstance(statement.payload())
+                    && statement.header().subject().equals(node)
+                    && node.equals(view.writerOf(statement.header().writer()))) {
+                return kind.cast(statement.payload());
+            }
+        }
+        return null;
+    }
+}

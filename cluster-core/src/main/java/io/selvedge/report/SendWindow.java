@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.report;
+
+import io.selvedge.replication.gossip.GossipSettings;
+import io.selvedge.replication.gossip.HubSendLimiter;
+import io.selvedge.wire.ReportMessage;
+import io.selvedge.wire.ReportMessage.Batch;
+import io.selvedge.wire.ReportMessage.FromNode;
+import io.selvedge.wire.ReportMessageCodec;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.List;
+
+/**
+ * What of an outbox is on its way: a window of batches, all of them sent again when nothing is
+ * acknowledged for a while, which doubles each time. However fast they are acknowledged, they are
+ * never as many as a hub takes for a flood. Times are milliseconds of a clock that never jumps.
+ */
+final class SendWindow {
+    /** Batches a second of a hub with the authority, below the kernel's limit. */
+    static final int HUBS_PEAK = 128;
+
+    private final OutboxSettings settings;
+
+    private final Deque<Flight> flights = new ArrayDeque<>();
+    private final HubSendLimiter pace;
+    private final JournalQuota share = JournalQuota.kept();
+    private long sentUpTo;
+    private long wait;
+    private long patientUntil = Long.MIN_VALUE;
+    private int silences;
+
+    /** A batch that is on its way, and its last number. */
+    private record Flight(Batch batch, long last) {}
+
+    SendWindow(OutboxSettings settings) {
+        this.settings = settings;
+        this.pace =
+                new HubSendLimiter(
+                        OutboxSettings.BATCHES_PER_SECOND,
+                        settings.tier().isPaced() ? GossipSettings.TO_HUB_PEAK : HUBS_PEAK);
+        this.wait = settings.resendMin().toMillis();
+    }
+
+    /** How often in a row nothing was heard when it should have been. */
+    int silences() {
+        return silences;
+    }
+
+    /** Forgets what is on its way: the numbers are others now. */
+    void restart() {
+        recall();
+        answered();
+        patientUntil = Long.MIN_VALUE;
+    }
+
+    List<FromNode> ask(ReportMessage.Hello hello, long millis) {
+        if (millis < patientUntil) {
+            return List.of();
+        }
+        if (patientUntil != Long.MIN_VALUE) {
+            silence();
+        }
+        patientUntil = millis + wait;
+        return List.of(hello);
+    }
+
+    /** The batches to send of what rests on disk, which are the numbers up to {@code written}. */
+    List<FromNode> batches(Collection<StoredReport> kept, long epoch, long written, long millis) {
+        if (!flights.isEmpty() && millis >= patientUntil) {
+            recall();
+            silence();
+        }
+        if (flights.isEmpty()) {
+            patientUntil = millis + wait;
+        }
+        var now = Instant.ofEpochMilli(millis);
+        var batches = new ArrayList<FromNode>();
+        var row = new ArrayList<StoredReport>();
+        int size = 0;
+        for (var each : kept) {
+            if (!maySend(now) || each.last() > written) {
+                break;
+            }
+            if (each.first() <= sentUpTo) {
+                continue;
+            }
+            int more = each.size() + ReportMessageCodec.REPORT_OVERHEAD;
+            if (!row.isEmpty() && size + more > room()) {
+                batches.add(batch(kept, epoch, row));
+                row.clear();
+                size = 0;
+            }
+            row.add(each);
+            size += more;
+        }
+        if (!row.isEmpty() && maySend(now)) {
+            batches.add(batch(kept, epoch, row));
+        }
+        return batches;
+    }
+
+    void acknowledged(long upTo, long millis) {
+        flights.removeIf(flight -> flight.last() <= upTo);
+        answered();
+        patientUntil = millis + wait;
+    }
+
+    private Batch batch(Collection<StoredReport> kept, long epoch, List<StoredReport> row) {
+        sentUpTo = row.getLast().last();
+        var batch =
+                new Batch(
+                        epoch,
+                        kept.iterator().next().first(),
+                        row.getFirst().first(),
+                        row.stream().map(StoredReport::what).toList());
+        flights.add(new Flight(batch, sentUpTo));
+        pace.sent();
+        share.spend(batch);
+        return batch;
+    }
+
+    private boolean maySend(Instant now) {
+        return flights.size() < settings.window()
+                && pace.left(now) > 0
+                && (settings.tier().isHub() || !share.isSpent(now));
+    }
+
+    private void recall() {
+        flights.forEach(flight -> share.refund(flight.batch()));
+        flights.clear();
+        sentUpTo = 0;
+    }
+
+    private int room() {
+        return settings.datagram() - ReportMessageCodec.BATCH_OVERHEAD;
+    }
+
+    private void silence() {
+        silences++;
+        wait = Math.min(2 * wait, settings.resendMax().toMillis());
+    }
+
+    private void answered() {
+        silences = 0;
+        wait = settings.resendMin().toMillis();
+    }
+}

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.explain;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.model.Subject;
+import io.selvedge.plan.Fabrics;
+import io.selvedge.plan.Fabrics.Attachment;
+import io.selvedge.plan.Fabrics.NodeShape;
+import io.selvedge.replication.trust.View;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class GrantDigestTest {
+    private final View view = view(List.of(1, 2, 4), List.of(3, 4));
+
+    @Test
+    void whoSharesACommunityWithAChangeIsConcernedAndSoIsTheCloud() {
+        assertThat(GrantDigest.concerned(view, view(List.of(1, 2), List.of(3, 4))))
+                .as("node4 is told of the office, too")
+                .extracting(Subject::uid)
+                .containsExactly("uid-000", "uid-001", "uid-002", "uid-003", "uid-004");
+        assertThat(GrantDigest.concerned(view, view(List.of(1, 4), List.of(3, 4))))
+                .extracting(Subject::uid)
+                .containsExactly("uid-000", "uid-001", "uid-002", "uid-004");
+        assertThat(GrantDigest.concerned(view, view(List.of(1, 2, 4), List.of(3, 4)))).isEmpty();
+    }
+
+    @Test
+    void aCloudNodeIsToldEverything() {
+        var less = view(List.of(1, 2, 4), List.of());
+        var cloud = view.grants().firstKey();
+        var edge = view.grants().headMap(view.grants().lastKey()).lastKey();
+        assertThat(GrantDigest.told(view, cloud)).isNotEqualTo(GrantDigest.told(less, cloud));
+        assertThat(GrantDigest.of(view, cloud)).isEqualTo(GrantDigest.of(less, cloud));
+        assertThat(GrantDigest.told(view, edge)).isEqualTo(GrantDigest.of(view, edge));
+    }
+
+    private static View view(List<Integer> line, List<Integer> office) {
+        return Fabrics.view(
+                Fabrics.of(
+                        List.of(
+                                new NodeShape(1, "a", Attachment.NATED),
+                                new NodeShape(2, "b", Attachment.PUBLIC),
+                                new NodeShape(3, "c", Attachment.PUBLIC),
+                                new NodeShape(4, "c", Attachment.PUBLIC)),
+                        office.isEmpty()
+                                ? Map.of("line", line)
+                                : Map.of("line", line, "office", office)));
+    }
+}

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.membership;
+
+import static io.selvedge.membership.TestNodes.CLOUD1;
+import static io.selvedge.membership.TestNodes.EDGE1;
+import static io.selvedge.membership.TestNodes.EDGE2;
+import static io.selvedge.membership.TestNodes.EDGE3;
+import static io.selvedge.membership.TestNodes.seenBy;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import akka.actor.ActorSystem;
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.selvedge.model.IpAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Real TLS between planes on loopback; the deadlines are generous because machines are busy. */
+@Tag("cluster")
+class AkkaClusterManagerIT {
+    private static final List<IpAddress> CLOUD = List.of(CLOUD1);
+    private static final List<IpAddress> EDGES = List.of(EDGE1, EDGE2);
+
+    @TempDir private Path folder;
+    private TestNodes nodes;
+    private LogCount log;
+
+    @BeforeEach
+    void open() {
+        nodes = new TestNodes(folder);
+        log = new LogCount();
+    }
+
+    @AfterEach
+    void close() {
+        nodes.close();
+        log.close();
+    }
+
+    /** These edges never leave a cluster by its silence. */
+    @Test
+    void edgesJoinTheCloudAndFollowItsRestartsEvenWithAnEdgeGone() throws Exception {
+        var cloud = nodes.startCloud(EDGES);
+        var edge1 = edge(EDGE1, "plant-a");
+        var edge2 = edge(EDGE2, "plant-b");
+        awaitAllUp(cloud, edge1, edge2);
+        assertThat(cloud.members())
+                .extracting(ClusterMember::dataCenter)
+                .containsExactly("cloud", "plant-a", "plant-b");
+
+        var before = edge1.uptime();
+        cloud.kill();
+        await().atMost(Duration.ofSeconds(20)).until(() -> cloud.uptime().compareTo(before) < 0);
+        awaitAllUp(cloud, edge1, edge2);
+
+        edge2.close();
+        cloud.close();
+        await().atMost(Duration.ofSeconds(20))
+                .until(() -> cloud.uptime().isZero() && edge2.uptime().isZero());
+        var fresh = nodes.startCloud(EDGES);
+        awaitAllUp(fresh, edge1);
+    }
+
+    @Test
+    void strangersAreRefusedWhileTheClusterGrows() throws Exception {
+        var cloud = nodes.start(nodes.cloud(CLOUD1));
+        cloud.update(CLOUD);
+        var otherAuthority = nodes.stores(TestNodes.newAuthority(), EDGE1);
+        var stranger = nodes.start(nodes.edge(EDGE1, "plant-a", otherAuthority));
+        stranger.update(CLOUD);
+        log.await("signature check failed|unable to find valid certification path", 3);
+
+        var othersAddress = nodes.stores(nodes.authority, EDGE3);
+        var impostor = nodes.start(nodes.edge(EDGE2, "plant-b", othersAddress));
+        impostor.update(CLOUD);
+        log.await("No subject alternative names matching IP address 127.0.77.12 found", 2);
+
+        var honest = edge(EDGE3, "plant-c");
+        await().atMost(Duration.ofSeconds(30))
+                .untilAsserted(() ->
+                        assertThat(seenBy(cloud))
+                                .containsExactly("127.0.77.10 Up", "127.0.77.13 Up"));
+        assertThat(seenBy(honest)).hasSize(2);
+        assertThat(stranger.members()).isEmpty();
+        assertThat(impostor.members()).isEmpty();
+    }
+
+    @Test
+    void anEdgeAloneNeverFormsACluster() throws Exception {
+        var edge1 = edge(EDGE1, "plant-a");
+        var edge2 = edge(EDGE2, "plant-a");
+        log.await("Couldn't join seed nodes after \\[3\\] attempts", 2);
+        assertThat(edge1.members()).isEmpty();
+        assertThat(edge2.members()).isEmpty();
+        assertThat(edge1.uptime()).isPositive();
+    }
+
+    @Test
+    void anEdgeLeavesAClusterThatTheCloudHasLeft() throws Exception {
+        var cloudAnswers = new AtomicBoolean();
+        var cloud = nodes.start(nodes.cloud(CLOUD1));
+        cloud.update(CLOUD);
+        var edge = nodes.start(nodes.edge(EDGE1, "plant-a"), cloudAnswers::get, new Impatient());
+        edge.update(CLOUD);
+        awaitAllUp(cloud, edge);
+
+        cloud.close();
+        await().atMost(Duration.ofSeconds(20)).until(() -> cloud.uptime().isZero());
+        var fresh = nodes.start(nodes.cloud(CLOUD1));
+        fresh.update(CLOUD);
+        await().atMost(Duration.ofSeconds(40))
+                .untilAsserted(() -> assertThat(seenBy(edge)).contains("(127.0.77.10 Up)"));
+        assertThat(fresh.members()).hasSize(1);
+
+        cloudAnswers.set(true);
+        awaitAllUp(fresh, edge);
+    }
+
+    /** It can not remove what the cloud node was before, and would keep it out if it were asked. */
+    @Test
+    void anEdgeWhoseNeighbourIsOffDoesNotKeepTheCloudOut() throws Exception {
+        var cloud = nodes.startCloud(EDGES);
+        var edge = nodes.start(nodes.edge(EDGE1, "plant-a"));
+        edge.update(CLOUD);
+        var neighbour = edge(EDGE2, "plant-a");
+        awaitAllUp(cloud, edge, neighbour);
+
+        neighbour.close();
+        cloud.close();
+        await().atMost(Duration.ofSeconds(20))
+                .until(() -> cloud.uptime().isZero() && neighbour.uptime().isZero());
+        var fresh = nodes.startCloud(EDGES);
+        awaitAllUp(fresh, edge);
+    }
+
+    @Test
+    void aPlaneWaitsForItsAddress() throws Exception {
+        var notHere = IpAddress.parse("192.0.2.77");
+        var plane = nodes.start(nodes.cloud(notHere));
+        plane.update(List.of(notHere));
+        log.await("the cluster plane cannot start on 192.0.2.77", 2);
+        assertThat(plane.uptime()).isZero();
+        assertThat(plane.members()).isEmpty();
+        plane.kill();
+        plane.close();
+        plane.update(CLOUD);
+    }
+
+    /** Asks other sites for a sign of life more often than a metered link could bear. */
+    private static final class Impatient implements ClusterComponent {
+        @Override
+        public Config settings() {
+            return ConfigFactory.parseString(
+                    "akka.cluster.multi-data-center.failure-detector.heartbeat-interval = 5 s");
+        }
+
+        @Override
+        public void moveIn(ActorSystem system) {}
+    }
+
+    private AkkaClusterManager edge(IpAddress address, String site) throws Exception {
+        var plane = nodes.start(nodes.edge(address, site), () -> false);
+        plane.update(CLOUD);
+        return plane;
+    }
+
+    private static void awaitAllUp(AkkaClusterManager... planes) {
+        await().atMost(Duration.ofSeconds(60))
+                .untilAsserted(() -> {
+                    for (var plane : planes) {
+                        assertThat(seenBy(plane))
+                                .hasSize(planes.length)
+                                .allMatch(text -> text.endsWith(" Up"));
+                    }
+                });
+    }
+}

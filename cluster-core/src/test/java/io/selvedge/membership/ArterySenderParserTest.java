@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.membership;
+
+import static io.selvedge.membership.TestNodes.CLOUD1;
+import static io.selvedge.membership.TestNodes.EDGE2;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import akka.actor.ActorRef;
+import akka.actor.ActorSystem;
+import akka.actor.ExtendedActorSystem;
+import akka.testkit.javadsl.TestKit;
+import io.selvedge.model.IpAddress;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** I4: on the cluster plane a node speaks in its own name. */
+class ArterySenderParserTest {
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+    @ParameterizedTest
+    @CsvSource({"false, ::1", "true, 127.0.77.11"})
+    void onlyACloudNodePassesOnWhatAnotherHasSent(
+            boolean ofCloud, IpAddress sender, @TempDir Path folder) throws IOException {
+        try (var nodes = new TestNodes(folder)) {
+            var mailboxes = new Mailboxes(_ -> {});
+            mailboxes.joins().exempt(ofCloud ? List.of(CLOUD1, sender) : List.of(CLOUD1));
+            var here =
+                    ActorSystem.create(
+                            "selvedge",
+                            mailboxes.setup(
+                                    ClusterConfig.render(
+                                            nodes.cloud(CLOUD1), ClusterComponent.NONE)));
+            var there =
+                    ActorSystem.create(
+                            "selvedge",
+                            ClusterConfig.render(
+                                    nodes.edge(sender, "plant-a"), ClusterComponent.NONE));
+            try {
+                var ear = new TestKit(here);
+                var to =
+                        actor(
+                                there,
+                                CLOUD1,
+                                nodes.port,
+                                ear.getRef().path().toStringWithoutAddress());
+                var own = new TestKit(there).getRef();
+                var ofSeveralRecords = "own".repeat(15_000);
+                to.tell(ofSeveralRecords, own);
+                ear.expectMsg(PATIENCE, ofSeveralRecords);
+
+                to.tell("passed on", actor(there, EDGE2, nodes.port, "/user/asker"));
+                await().atMost(PATIENCE)
+                        .until(() -> {
+                            to.tell("later", own);
+                            return ear.msgAvailable();
+                        });
+                ear.expectMsg(ofCloud ? "passed on" : "later");
+            } finally {
+                TestKit.shutdownActorSystem(there);
+                TestKit.shutdownActorSystem(here);
+            }
+        }
+    }
+
+    @Test
+    void whatIsNoFrameEndsTheConnection() {
+        assertThatThrownBy(() -> new ArterySenderParser(64).read(frame(65)))
+                .hasMessage("no frame has 65 bytes");
+        assertThatThrownBy(() -> new ArterySenderParser(64).read(frame(3)))
+                .hasMessageContaining("cannot be read");
+    }
+
+    @Test
+    void aFrameIsJudgedWithItsLastByte() throws IOException {
+        var senders = new ArterySenderParser(64);
+        var bytes = frame(3);
+        int last = bytes.limit() - 1;
+        for (int i = 0; i < last; i++) {
+            assertThat(senders.read(bytes.slice(i, 1))).isEmpty();
+        }
+        assertThatThrownBy(() -> senders.read(bytes.slice(last, 1)))
+                .hasMessageContaining("cannot be read");
+    }
+
+    private static ByteBuffer frame(int size) {
+        return ByteBuffer.allocate(9 + size).put(5, (byte) size);
+    }
+
+    private static ActorRef actor(ActorSystem from, IpAddress node, int port, String path) {
+        return ((ExtendedActorSystem) from)
+                .provider()
+                .resolveActorRef("akka://selvedge@%s:%d%s".formatted(node, port, path));
+    }
+}

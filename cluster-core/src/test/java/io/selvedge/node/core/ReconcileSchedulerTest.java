@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.model.Backoff;
+import io.selvedge.node.core.NodeEffect.Pass;
+import io.selvedge.node.core.NodeEffect.Reconcile;
+import io.selvedge.plan.Fabrics;
+import io.selvedge.plan.Fabrics.Attachment;
+import io.selvedge.plan.Fabrics.NodeShape;
+import io.selvedge.plan.Plan;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Plans that ask the same of the machine, for other reasons. */
+class ReconcileSchedulerTest {
+    private static final Duration INTERVAL = Duration.ofSeconds(30);
+    private final List<NodeEffect> effects = new ArrayList<>();
+    private final ReconcileScheduler watch =
+            new ReconcileScheduler(INTERVAL, Backoff.between(INTERVAL, INTERVAL), effects::add);
+    private final Plan red = plan("red");
+    private final Plan blue = plan("blue");
+
+    private static Plan plan(String community) {
+        var edges =
+                List.of(
+                        new NodeShape(1, "a", Attachment.NATED),
+                        new NodeShape(2, "b", Attachment.PUBLIC));
+        return Fabrics.plan(1, Fabrics.view(Fabrics.of(edges, Map.of(community, Set.of(1, 2)))));
+    }
+
+    @BeforeEach
+    void hold() {
+        watch.want(red);
+        watch.holds(red);
+        effects.clear();
+    }
+
+    @Test
+    void costNoLookAndPutNoneOff() {
+        watch.want(blue);
+
+        assertThat(watch.holds(blue)).isTrue();
+        assertThat(effects).containsExactly(new Reconcile(blue, Pass.REASONS));
+    }
+
+    @Test
+    void swallowNoDoubt() {
+        watch.want(blue);
+        watch.look();
+        watch.want(red);
+        watch.holds(blue);
+
+        assertThat(effects).endsWith(new Reconcile(red, Pass.DRIFT));
+    }
+
+    @Test
+    void leaveTheNextLookDueWhenTheyComeDuringOne() {
+        watch.look();
+        watch.want(blue);
+        watch.holds(red);
+        watch.holds(blue);
+
+        assertThat(effects).containsOnlyOnce(new NodeEffect.LookAfter(INTERVAL));
+    }
+
+    @Test
+    void areNotTakenOnTrustAfterAFailure() {
+        watch.look();
+        watch.holdsPart(red);
+        watch.want(blue);
+
+        assertThat(effects).endsWith(new Reconcile(blue, Pass.CHANGE));
+    }
+}

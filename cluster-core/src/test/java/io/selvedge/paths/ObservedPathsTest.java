@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.paths;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
+import io.selvedge.plan.Fabrics;
+import io.selvedge.plan.Fabrics.Attachment;
+import io.selvedge.plan.Fabrics.NodeShape;
+import io.selvedge.plan.IpsecResource.Connection;
+import io.selvedge.plan.Plan;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+
+/**
+ * An initiator is often ahead of its responder, whose daemon then takes the connection that it
+ * still has: both ends hold the tunnel, by different names (N3).
+ */
+class ObservedPathsTest {
+    private static final Plan INITIATOR = plan(1);
+    private static final Plan RESPONDER = plan(2);
+
+    private static Plan plan(int node) {
+        var edges =
+                List.of(
+                        new NodeShape(1, "plant-a", Attachment.NATED),
+                        new NodeShape(2, "plant-b", Attachment.PUBLIC));
+        return Fabrics.plan(node, Fabrics.view(Fabrics.of(edges, Map.of("line", List.of(1, 2)))));
+    }
+
+    @Test
+    void aTunnelUnderAFormerNameIsTheOneThatIsPlanned() {
+        var planned = connection(RESPONDER, 1);
+        var former = association(planned, Fabrics.underlay(1), planned.remoteSelectors());
+        assertThat(adopted(RESPONDER, former).connection()).isEqualTo(planned.name());
+    }
+
+    @Test
+    void whatCarriesSomethingElseIsNot() {
+        var planned = connection(RESPONDER, 1);
+        var less = new TreeSet<>(List.of(planned.remoteSelectors().getLast()));
+        var narrower = association(planned, Fabrics.underlay(1), less);
+        assertThat(adopted(RESPONDER, narrower)).isEqualTo(narrower);
+    }
+
+    /** The peer has moved: a tunnel to where it was may still stand, and lead nowhere. */
+    @Test
+    void anInitiatorAdoptsNoTunnelToAnotherPlace() {
+        var planned = connection(INITIATOR, 2);
+        var all = planned.remoteSelectors();
+        var there = association(planned, Fabrics.underlay(2), all);
+        assertThat(adopted(INITIATOR, there).connection()).isEqualTo(planned.name());
+        var elsewhere = association(planned, IpAddress.parse("203.0.113.7"), all);
+        assertThat(adopted(INITIATOR, elsewhere)).isEqualTo(elsewhere);
+    }
+
+    private static IkeSa adopted(Plan plan, IkeSa association) {
+        return new ObservedPaths(List.of(), List.of(association), new TreeSet<>())
+                .adoptedBy(plan)
+                .direct()
+                .getFirst();
+    }
+
+    private static Connection connection(Plan plan, int peer) {
+        var planned = Objects.requireNonNull(plan.peers().get(Fabrics.subject(peer)));
+        return Objects.requireNonNull(planned.connection());
+    }
+
+    /** Of the same keys, by another connection. */
+    private static IkeSa association(Connection now, IpAddress remote, SortedSet<Cidr> carried) {
+        var name = now.name().substring(0, now.name().length() - 16) + "0123456789abcdef";
+        return new IkeSa(
+                3,
+                name,
+                now.remoteId(),
+                IkeSa.State.ESTABLISHED,
+                now.initiator(),
+                IpAddress.parse("192.0.2.1"),
+                remote,
+                4500,
+                Duration.ofSeconds(9),
+                List.of(new IkeSa.Child(4, now.localSelectors(), carried, "c1", "c2", 5, 5)));
+    }
+}

@@ -1,0 +1,289 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan.service;
+
+import static io.selvedge.plan.service.ServedPlant.entry;
+import static io.selvedge.plan.service.ServedPlant.pod;
+import static io.selvedge.plan.service.ServedPlant.till;
+import static io.selvedge.replication.gossip.Statements.node;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.LocalPods.Claim;
+import io.selvedge.model.PeerLatencies;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.ServiceSpec.Condition;
+import io.selvedge.model.ServiceSpec.Nearness;
+import io.selvedge.model.ServiceSpec.Pod;
+import io.selvedge.model.ServiceSpec.Traits;
+import io.selvedge.plan.service.PeerLink.State;
+import io.selvedge.replication.gossip.Statements;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.StringJoiner;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Which endpoints node 1 chooses (S2, S3, S4). */
+class EndpointSelectorTest {
+    private static final Traits DRAINING = Traits.PLAIN.in(Condition.DRAINING);
+
+    private final ServedPlant plant = new ServedPlant();
+
+    @Test
+    void withoutAWishAllInReachAreAlike() {
+        plant.link(18, State.SOUND, 5);
+        assertThat(verdicts(till(pod(0), pod(1), pod(3), pod(18))))
+                .isEqualTo("ALL: 0.7 1.7 18.7; 3.7 OUT_OF_REACH");
+    }
+
+    @Test
+    void theNearestAreLookedForStepByStep() {
+        var pods = new ArrayList<>(Stream.of(1, 2, 16, 17, 18, 0).map(ServedPlant::pod).toList());
+        for (var expected :
+                List.of(
+                        "NODE: 1.7;",
+                        "SITE: 2.7;",
+                        "ZONE: 16.7;",
+                        "REGION: 17.7;",
+                        "ALL: 0.7 18.7")) {
+            assertThat(verdicts(nearest(pods, Nearness.values()))).startsWith(expected);
+            pods.removeFirst();
+        }
+    }
+
+    @Test
+    void stepsThatEndBeforeAllAreABoundary() {
+        assertThat(verdicts(nearest(List.of(pod(16), pod(0)), Nearness.NODE, Nearness.SITE)))
+                .isEqualTo("ALL: ; 0.7 NOT_NEAREST, 16.7 NOT_NEAREST");
+    }
+
+    @Test
+    void noNodePortTakesAPortThatTheNodeNeeds() {
+        var till = till(pod(2));
+        var ports = new TreeSet<ServiceSpec.Port>();
+        for (int port : List.of(500, 4500, 53, 7946, 7947, 7948, 2551, 443)) {
+            ports.add(new ServiceSpec.Port("p" + port, "UDP", port, 5353, port));
+        }
+
+        assertThat(plant.planner(till.reachedBy(till.clusterIps(), ports)).frontends())
+                .map(Frontend::entry)
+                .filteredOn(entry -> entry.kind() != Frontend.Kind.CLUSTER_IP)
+                .map(Frontend.Entry::port)
+                .containsOnly(443);
+    }
+
+    @Test
+    void aNameListsTheDeadLastAndTheUnreadyNotAtAll() {
+        plant.link(2, State.DEAD, 0);
+
+        assertThat(
+                        plant.planner(
+                                        till(
+                                                pod(1, Traits.PLAIN.in(Condition.UNREADY)),
+                                                pod(2),
+                                                pod(16)))
+                                .listed(true))
+                .filteredOn(DnsEndpoint::isNamed)
+                .map(each -> each.candidate().pod().name())
+                .containsExactly("till-16", "till-2");
+    }
+
+    @Test
+    void hintsCountAsTheKepSays() {
+        plant.link(0, State.SOUND, 5);
+        assertThat(
+                        verdicts(
+                                till(
+                                        hinted(1, "node1", "a"),
+                                        hinted(2, "node2", "a"),
+                                        hinted(0, "node0", "z0"))))
+                .startsWith("NODE_HINTS: 1.7;");
+        assertThat(verdicts(till(hinted(2, "node2", "a"), hinted(0, "node0", "z0"))))
+                .as("none for this node")
+                .startsWith("ZONE_HINTS: 2.7;");
+        assertThat(
+                        verdicts(
+                                till(
+                                        hinted(1, "node1", "a"),
+                                        hinted(2, "", "a"),
+                                        hinted(0, "node0", "z0"))))
+                .as("one lacks a node")
+                .startsWith("ZONE_HINTS: 1.7 2.7;");
+        assertThat(verdicts(till(hinted(2, "", "a"), pod(0))))
+                .as("one lacks a zone")
+                .isEqualTo("ALL: 0.7 2.7; ");
+        assertThat(verdicts(till(hinted(17, "", "z17"), hinted(0, "", "z0"))))
+                .as("none for this zone")
+                .isEqualTo("ALL: 0.7 17.7; ");
+        assertThat(verdicts(till(hinted(2, "", "z0"), hinted(0, "", "a"))))
+                .as("the hint counts, not the place")
+                .startsWith("ZONE_HINTS: 0.7;");
+        assertThat(
+                        verdicts(
+                                till(
+                                        hinted(2, "", "a"),
+                                        hinted(0, "", "z0"),
+                                        pod(16, Traits.PLAIN.in(Condition.UNREADY)))))
+                .as("of the ready alone")
+                .startsWith("ZONE_HINTS: 2.7;");
+    }
+
+    @Test
+    void whatIsDeadShakyOrFarGivesWayToWhatIsFarther() {
+        var service = nearest(List.of(pod(2), pod(16)), Nearness.values());
+        plant.link(2, State.FALLEN, 0);
+        assertThat(verdicts(service)).isEqualTo("ZONE: 16.7; 2.7 DEAD");
+        plant.link(2, State.SHAKY, 0);
+        assertThat(verdicts(service)).isEqualTo("ZONE: 16.7; 2.7 SHAKY");
+        plant.link(2, State.SOUND, 1);
+        assertThat(verdicts(service)).startsWith("SITE: 2.7;");
+        plant.says(2, new PeerLatencies(new TreeMap<>(Map.of(node(1), 2))));
+        assertThat(verdicts(service))
+                .as("by the other end's word, too")
+                .isEqualTo("ZONE: 16.7; 2.7 FAR");
+    }
+
+    @Test
+    void theLastOneIsTriedForAMomentAndThenRefused() {
+        plant.link(0, State.FALLEN, 0);
+        assertThat(verdicts(till(pod(0)))).isEqualTo("ALL: 0.7; ");
+        plant.link(0, State.DEAD, 0);
+        assertThat(verdicts(till(pod(0)))).isEqualTo("ALL: ; 0.7 DEAD");
+    }
+
+    @Test
+    void whatDrainsServesWhileNoOtherDoesAndKeepsItsFlows() {
+        assertThat(verdicts(till(pod(1, DRAINING), pod(2, Traits.PLAIN.in(Condition.UNREADY)))))
+                .isEqualTo("ALL: 1.7; 2.7 UNREADY");
+        var frontend = plant.planner(till(pod(1, DRAINING), pod(2))).frontends().getFirst();
+        assertThat(frontend.backends()).hasToString("[10.244.2.7:5353]");
+        assertThat(frontend.lingering()).hasToString("[10.244.1.7:5353]");
+    }
+
+    @Test
+    void aLocalPolicyHoldsForTheClusterIpAndForStrangers() {
+        var frontends =
+                plant.planner(
+                                ServedPlant.service(
+                                        "till",
+                                        5,
+                                        List.of(),
+                                        true,
+                                        List.of(pod(1, DRAINING), pod(2))))
+                        .frontends();
+        assertThat(frontends)
+                .map(each -> each.entry().kind() + " " + each.backends())
+                .containsExactly(
+                        "CLUSTER_IP [10.244.1.7:5353]",
+                        "NODE_PORT [10.244.2.7:5353]",
+                        "NODE_PORT_OF_PEERS [10.244.1.7:5353]",
+                        "NODE_PORT_OF_STRANGERS [10.244.1.7:5353]");
+    }
+
+    @Test
+    void aPeersHostIsReachedByItsGatewayAndOthersInClearAtLast() {
+        var outside = new Pod(null, "", IpAddress.parse("192.0.2.9"), null);
+        var ofPeer = new Pod(node(2), "host", IpAddress.parse("192.168.0.2"), null);
+        assertThat(plant.planner(till(outside, ofPeer)).frontends().getFirst().backends())
+                .hasToString("[10.244.2.1:5353]");
+        assertThat(plant.planner(till(outside)).frontends().getFirst().backends())
+                .hasToString("[192.0.2.9:5353]");
+        assertThat(
+                        plant.planner(
+                                        till(
+                                                new Pod(
+                                                        node(1),
+                                                        "host",
+                                                        IpAddress.parse("192.168.0.1"),
+                                                        null)))
+                                .hostPorts())
+                .containsExactly(
+                        Map.entry(
+                                new Frontend.Entry(
+                                        Frontend.Kind.HOST_PORT,
+                                        IpAddress.parse("10.244.1.1"),
+                                        Frontend.Protocol.UDP,
+                                        5353),
+                                new Frontend.Backend(IpAddress.parse("192.168.0.1"), 5353)));
+    }
+
+    @Test
+    void neitherAStrangersHostNorTheFabricsOwnAddressesAreEndpoints() {
+        assertThat(verdicts(till(new Pod(node(3), "host", IpAddress.parse("192.168.0.3"), null))))
+                .endsWith("OUT_OF_REACH");
+        for (var address :
+                List.of(
+                        Statements.grant(1).fabricAddress(),
+                        IpAddress.parse("10.96.0.9"),
+                        IpAddress.parse("127.0.0.1"))) {
+            var service = till(new Pod(node(1), "host", address, null));
+            assertThat(verdicts(service)).endsWith("OUT_OF_REACH");
+            assertThat(plant.planner(service).hostPorts()).isEmpty();
+        }
+    }
+
+    @Test
+    void aNodeCorrectsTheApiAboutItsOwnPods() {
+        plant.claims(
+                2,
+                entry("till-2", "10.244.2.7", Claim.GONE),
+                entry("till-2", "10.244.2.8", Claim.READY));
+        plant.claims(16, entry("till-16", "10.244.16.7", Claim.READY));
+        plant.claims(17, entry("till-17", "10.244.17.7", Claim.UNREADY));
+        assertThat(verdicts(till(pod(2), pod(16, Traits.PLAIN.in(Condition.UNREADY)), pod(17))))
+                .isEqualTo("ALL: 16.7 2.8; 2.7 GONE, 17.7 UNREADY");
+    }
+
+    @Test
+    void aPodThatANodeAddsIsHintedAsTheOthers() {
+        plant.claims(1, entry("new", "10.244.1.9", Claim.READY));
+        assertThat(verdicts(till(hinted(2, "node2", "a")))).startsWith("NODE_HINTS: 1.9;");
+    }
+
+    @Test
+    void noNodeAnswersForAServiceThatItsSiteNeverHadOrWithAnothersAddress() {
+        plant.claims(
+                16,
+                entry("thief", "10.244.16.9", Claim.READY),
+                entry("till-2", "10.244.2.7", Claim.GONE));
+        assertThat(verdicts(till(pod(2)))).isEqualTo("ALL: 2.7; ");
+        plant.claims(
+                17,
+                entry("moved", "10.244.17.9", Claim.READY),
+                entry("forged", "10.244.2.9", Claim.READY));
+        assertThat(verdicts(till(pod(18))))
+                .startsWith("ALL: 18.7 ")
+                .contains("17.9")
+                .doesNotContain("2.9");
+    }
+
+    private static Pod hinted(int node, String forNode, String forZone) {
+        return pod(
+                node,
+                Traits.PLAIN.hinted(
+                        forNode.isEmpty() ? List.of() : List.of(forNode), List.of(forZone)));
+    }
+
+    private static ServiceSpec nearest(List<Pod> pods, Nearness... steps) {
+        return ServedPlant.service("till", 5, List.of(steps), false, pods);
+    }
+
+    /** The rule, the chosen, then the others: each by the end of its address. */
+    private String verdicts(ServiceSpec service) {
+        var choice = plant.planner(service).choices().getFirst().choice();
+        var chosen = new StringJoiner(" ");
+        var others = new StringJoiner(", ");
+        for (var each : choice.judged()) {
+            var address = each.to().toString().replace("10.244.", "");
+            var _ =
+                    each.verdict() == EndpointSelector.Verdict.CHOSEN
+                            ? chosen.add(address)
+                            : others.add(address + " " + each.verdict());
+        }
+        return choice.rule() + ": " + chosen + "; " + others;
+    }
+}

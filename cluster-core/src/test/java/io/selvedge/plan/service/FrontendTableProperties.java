@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan.service;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.LocalPods;
+import io.selvedge.model.PeerLatencies;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.Version;
+import io.selvedge.replication.gossip.Statements;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+
+/** Changes add up to what planning all anew gives. */
+class FrontendTableProperties {
+    @Property(tries = 60)
+    void changesAddUpToTheWhole(@ForAll long seed) {
+        var random = new SplittableRandom(seed);
+        var plant = new ServedPlant();
+        var standing = new FrontendTable(plant.services, plant.around());
+        var table = all(standing);
+        for (int step = 0; step < 40; step++) {
+            happen(plant, random);
+            var change = standing.next(plant.services, plant.around());
+            if (change == null) {
+                table = all(standing);
+            } else {
+                assertThat(table).containsAll(change.before().isEmpty() ? table : change.before());
+                table.removeAll(new HashSet<>(change.before()));
+                table.addAll(change.after());
+            }
+            assertThat(table).isEqualTo(all(new FrontendTable(plant.services, plant.around())));
+        }
+    }
+
+    private static Set<Frontend> all(FrontendTable standing) {
+        var all = new HashSet<Frontend>();
+        standing.forEach(all::add);
+        return all;
+    }
+
+    private static void happen(ServedPlant plant, SplittableRandom random) {
+        int node = ServedPlant.NODES.get(random.nextInt(ServedPlant.NODES.size()));
+        int service = random.nextInt(4);
+        switch (random.nextInt(8)) {
+            case 0 ->
+                    plant.link(
+                            node,
+                            List.of(PeerLink.State.values()).get(random.nextInt(4)),
+                            random.nextInt(4));
+            case 1 ->
+                    plant.community(
+                            ServedPlant.NODES.stream()
+                                    .filter(each -> each != 0 && random.nextInt(4) != 0)
+                                    .toArray(Integer[]::new));
+            case 2 ->
+                    plant.says(
+                            node,
+                            new PeerLatencies(
+                                    new TreeMap<>(Map.of(Statements.node(1), random.nextInt(4)))));
+            case 3 -> plant.has(ServiceSpec.gone("shop", "s" + service));
+            case 4, 5 ->
+                    plant.claims(
+                            node,
+                            new LocalPods.Entry(
+                                    "shop/s" + service,
+                                    "till-" + node,
+                                    IpAddress.parse(
+                                            "10.244.%d.%d".formatted(node, 7 + random.nextInt(2))),
+                                    List.of(LocalPods.Claim.values()).get(random.nextInt(4)),
+                                    new Version(1, 1),
+                                    0));
+            default ->
+                    plant.has(
+                            ServedPlant.service(
+                                    "s" + service,
+                                    service + 1,
+                                    random.nextBoolean()
+                                            ? List.of()
+                                            : List.of(ServiceSpec.Nearness.values()),
+                                    random.nextInt(5) == 0,
+                                    ServedPlant.NODES.stream()
+                                            .filter(_ -> random.nextInt(3) == 0)
+                                            .map(each ->
+                                                    random.nextInt(4) == 0
+                                                            ? new ServiceSpec.Pod(
+                                                                    Statements.node(each),
+                                                                    "host",
+                                                                    IpAddress.parse(
+                                                                            "192.168.0." + each),
+                                                                    null)
+                                                            : ServedPlant.pod(each)
+                                                                    .on(
+                                                                            random.nextInt(4) == 0
+                                                                                    ? null
+                                                                                    : Statements
+                                                                                            .node(
+                                                                                                    each)))
+                                            .toList()));
+        }
+    }
+}

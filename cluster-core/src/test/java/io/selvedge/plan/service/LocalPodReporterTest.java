@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan.service;
+
+import static io.selvedge.plan.service.ServedPlant.pod;
+import static io.selvedge.plan.service.ServedPlant.till;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.LocalPods;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.ServiceSpec.Condition;
+import io.selvedge.plan.service.RunningPod.Readiness;
+import io.selvedge.replication.gossip.Statements;
+import io.selvedge.wire.RecordCodec;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** What node 1 says of its pods against the API (S3). */
+class LocalPodReporterTest {
+    private static final ServiceSpec.Pod UNREADY =
+            pod(1, ServiceSpec.Traits.PLAIN.in(Condition.UNREADY));
+    private static final List<Cidr> PODS = List.of(Cidr.parse("10.244.1.0/24"));
+
+    private final ServedPlant plant = new ServedPlant();
+    private LocalPodReporter truth = new LocalPodReporter(Statements.node(1), LocalPods.NONE, 0);
+    private List<RunningPod> running = List.of(running("till-1", 7, Readiness.UNKNOWN));
+    private LocalPods said = LocalPods.NONE;
+    private boolean cutOff;
+    private long now;
+
+    @Test
+    void whileTheApiKeepsUpItClaimsNothing() {
+        plant.has(till(pod(2)));
+        assertThat(after(0)).as("a new pod").isEqualTo("till-1 7 RUNNING");
+        plant.has(till(pod(2), UNREADY));
+        assertThat(after(60_000)).as("whose probe fails").isEqualTo("till-1 7 RUNNING");
+        plant.has(till(pod(2), pod(1)));
+        assertThat(after(1_000)).isEqualTo("till-1 7 RUNNING");
+        var before = said;
+        plant.has(till(pod(1)));
+        after(1_000);
+        assertThat(said).as("another's pod is no reason to sign").isEqualTo(before);
+        plant.has(till(pod(2)));
+        assertThat(after(60_000))
+                .as("taken out by its labels, which a runtime never hears of")
+                .isEqualTo("till-1 7 RUNNING");
+        cutOff = true;
+        assertThat(after(0) + after(60_000)).doesNotContain("READY");
+    }
+
+    @Test
+    void aPodThatCameBackIsVouchedForAtOnceInACutAndAfterAWhileWhereOnlyTheApiIsGone() {
+        plant.has(till(pod(1)));
+        after(0);
+        running = List.of(running("till-1", 8, Readiness.UNKNOWN));
+        assertThat(after(1_000)).isEqualTo("till-1 7 GONE, till-1 8 RUNNING");
+        assertThat(truth.due()).isEqualTo(now + LocalPodReporter.PATIENCE_MILLIS);
+        assertThat(after(LocalPodReporter.PATIENCE_MILLIS))
+                .isEqualTo("till-1 7 GONE, till-1 8 READY");
+
+        cutOff = true;
+        running =
+                List.of(
+                        running("till-1", 9, Readiness.UNKNOWN),
+                        running("other", 10, Readiness.UNKNOWN));
+        assertThat(after(1)).isEqualTo("other 10 READY, till-1 7 GONE, till-1 9 READY");
+    }
+
+    @Test
+    void onReturnTheApiWinsWithANewerVersionThatAgreesAndThereIsNoGap() {
+        plant.has(till(pod(1)));
+        cutOff = true;
+        after(0);
+        assertThat(after(LocalPodReporter.UNHEARD_MILLIS))
+                .as("before the API takes the node for dead")
+                .isEqualTo("till-1 7 READY");
+        plant.has(till(UNREADY));
+        assertThat(after(60_000)).isEqualTo("till-1 7 READY");
+        truth = new LocalPodReporter(Statements.node(1), said, now);
+        assertThat(after(1_000)).as("over a restart").isEqualTo("till-1 7 READY");
+
+        cutOff = false;
+        plant.has(till(UNREADY, pod(2)));
+        assertThat(after(5_000)).as("the kubelet has yet to tell").isEqualTo("till-1 7 READY");
+        plant.has(till(pod(1), pod(2)));
+        assertThat(after(5_000)).isEqualTo("till-1 7 RUNNING");
+        plant.has(till(UNREADY, pod(2)));
+        assertThat(after(1_000)).as("from then on it is believed").isEqualTo("till-1 7 RUNNING");
+    }
+
+    @Test
+    void anApiThatNeverAgreesHasTheLastWordAfterTheGrace() {
+        plant.has(till(pod(1)));
+        cutOff = true;
+        after(0);
+        after(LocalPodReporter.UNHEARD_MILLIS);
+        cutOff = false;
+        plant.has(till(UNREADY));
+        assertThat(after(1_000)).isEqualTo("till-1 7 READY");
+        assertThat(after(truth.due() - now)).isEqualTo("till-1 7 RUNNING");
+    }
+
+    @Test
+    void whatWasNotReadyBeforeACutIsNotInIt() {
+        plant.has(till(UNREADY));
+        cutOff = true;
+        assertThat(after(0) + after(60_000)).doesNotContain("READY");
+    }
+
+    @Test
+    void whoKnowsReadinessIsBelievedBeforeTheApi() {
+        plant.has(till(UNREADY));
+        running = List.of(running("till-1", 7, Readiness.READY));
+        assertThat(after(0)).isEqualTo("till-1 7 READY");
+        plant.has(till(pod(1)));
+        assertThat(after(1)).isEqualTo("till-1 7 RUNNING");
+        running = List.of(running("till-1", 7, Readiness.UNREADY));
+        assertThat(after(1)).isEqualTo("till-1 7 UNREADY");
+    }
+
+    @Test
+    void withoutLabelsAPodIsKnownByItsNameFromAnotherNode() {
+        plant.has(till(pod(2)));
+        cutOff = true;
+        running =
+                Stream.of("till-2", "stranger")
+                        .map(name ->
+                                new RunningPod(
+                                        "shop",
+                                        name,
+                                        List.of(IpAddress.parse("10.244.1." + name.length())),
+                                        Map.of(),
+                                        Readiness.UNKNOWN))
+                        .toList();
+        assertThat(after(0)).isEqualTo("till-2 6 READY");
+    }
+
+    @Test
+    void whatItSaysFitsARecord() {
+        plant.has(till(pod(1)));
+        running =
+                IntStream.range(10, 250)
+                        .mapToObj(host -> running("a".repeat(60) + host, host, Readiness.UNKNOWN))
+                        .toList();
+        assertThat(after(0)).contains("till-1 7 GONE");
+        assertThat(RecordCodec.payload(said).size())
+                .isLessThan(RecordCodec.RECORD_SIZE_MAX - 1_000);
+    }
+
+    private static RunningPod running(String name, int host, Readiness readiness) {
+        return new RunningPod(
+                "shop",
+                name,
+                List.of(IpAddress.parse("10.244.1." + host)),
+                Map.of("app", "till"),
+                readiness);
+    }
+
+    private String after(long millis) {
+        now += millis;
+        said = truth.next(plant.services, running, PODS, cutOff, now, now / 1_000);
+        return said.entries().stream()
+                .map(entry ->
+                        "%s %s %s"
+                                .formatted(
+                                        entry.pod(),
+                                        entry.address().toString().replace("10.244.1.", ""),
+                                        entry.claim()))
+                .collect(Collectors.joining(", "));
+    }
+}

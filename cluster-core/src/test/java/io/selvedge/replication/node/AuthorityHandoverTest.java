@@ -1,0 +1,274 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.model.AuthorityConstraints;
+import io.selvedge.model.Bytes;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload;
+import io.selvedge.model.Payload.TrustBundle.Authority;
+import io.selvedge.model.Scope;
+import io.selvedge.model.Subject;
+import io.selvedge.model.Version;
+import io.selvedge.plan.Fabrics;
+import io.selvedge.plan.Planner;
+import io.selvedge.replication.gossip.GossipSettings;
+import io.selvedge.replication.gossip.SignedDatagram;
+import io.selvedge.replication.gossip.Statements;
+import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.Signer;
+import io.selvedge.replication.trust.View;
+import io.selvedge.testing.TestKeys;
+import io.selvedge.wire.GossipMessage;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The root ends an authority whose key is lost, while edges are cut off (I3, O8). */
+class AuthorityHandoverTest {
+    private static final int EDGES = 6;
+    private static final Signer ROOT = TestKeys.signer(100);
+    private static final Signer LOST = TestKeys.signer(101);
+    private static final Signer NEXT = TestKeys.signer(102);
+    private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
+    private static final Scope FABRIC = new Scope.Fabric();
+
+    private final List<Place> places = new ArrayList<>();
+    private final Set<Integer> cutOff = new TreeSet<>();
+    private Random random = new Random(0);
+    private long ticks;
+
+    /** A node, and the tunnels that its machine has. */
+    private static final class Place {
+        final RecordReplica node;
+        private @Nullable View planned;
+        private Set<Subject> tunnels = Set.of();
+
+        Place(int number) {
+            node =
+                    new RecordReplica(
+                            new RecordReplica.Self(
+                                    Statements.node(number), TestKeys.signer(number), ROOT.key()),
+                            new RecordSet(),
+                            new Version(1, 0),
+                            (_, _, _) -> true, // nobody forges, and it takes long
+                            GossipSettings.DEFAULT);
+        }
+
+        /** Without settings nothing is planned, and what stands stays. */
+        Set<Subject> tunnels(int number) {
+            var view = node.view();
+            if (!Objects.equals(view, planned) && view.settings() != null) {
+                planned = view;
+                tunnels =
+                        Planner.plan(Statements.node(number), view, Fabrics.DEFAULTS)
+                                .peers()
+                                .keySet();
+            }
+            return tunnels;
+        }
+    }
+
+    private record Flight(int from, IpAddress to, Bytes datagram) {}
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2, 3})
+    void whoWasCutOffAllTheWhileObeysTheNextAuthority(long seed) {
+        random = new Random(seed);
+        begin();
+        IntStream.range(2, EDGES + 1).forEach(cutOff::add);
+        run(20);
+        publish(trust(2, LOST, NEXT));
+        publish(saidBy(NEXT, 2));
+        run(20);
+        publish(revocation());
+        run(20);
+        cutOff.clear();
+        run(60);
+
+        publish(List.of(community(NEXT, 3, 1, 2)));
+        run(30);
+        for (int each = 0; each <= EDGES; each++) {
+            var view = places.get(each).node.view();
+            assertThat(view.isRevoked(LOST.key())).as("node %d", each).isTrue();
+            assertThat(view.grant(Statements.node(each))).as("node %d", each).isNotNull();
+            assertThat(view.communities().get("line"))
+                    .as("node %d", each)
+                    .isNotNull()
+                    .satisfies(line -> assertThat(line.payload().members()).hasSize(2));
+        }
+    }
+
+    @Test
+    void aStolenKeyDoesNotRuleForWantOfASuccessor() {
+        begin();
+        var edge = places.get(1).node;
+        var word = new GossipMessage.Push(List.of(revocation().getFirst().bytes()));
+        hear(edge, word);
+        assertThat(edge.view().isRevoked(LOST.key())).as("who follows may yet be told").isFalse();
+        for (int tick = 0; tick < AuthorityHandover.PATIENCE; tick++) {
+            edge.on(new FabricInput.Tick(), now(), random);
+        }
+        hear(edge, word);
+        assertThat(edge.view().isRevoked(LOST.key())).isTrue();
+    }
+
+    private void hear(RecordReplica edge, GossipMessage message) {
+        var datagram = SignedDatagram.seal(TestKeys.signer(0), message);
+        edge.on(new FabricInput.Datagram(Statements.address(0), datagram), now(), random);
+    }
+
+    private void begin() {
+        var enrolment = Stream.concat(trust(1, LOST).stream(), saidBy(LOST, 1).stream()).toList();
+        for (int number = 0; number <= EDGES; number++) {
+            var place = new Place(number);
+            place.node.start(enrolment, NOW, random);
+            places.add(place);
+        }
+        run(4);
+    }
+
+    private void publish(List<SignedRecord> records) {
+        places.getFirst().node.on(new FabricInput.Published(records), now(), random);
+    }
+
+    /** A fifth of all datagrams is lost, and the others overtake each other. */
+    private void run(int times) {
+        for (int i = 0; i < times; i++) {
+            ticks++;
+            var flights = new ArrayList<Flight>();
+            for (int each = 0; each <= EDGES; each++) {
+                flights.addAll(on(each, new FabricInput.Reached(reached(each))));
+                flights.addAll(on(each, new FabricInput.Tick()));
+            }
+            Collections.shuffle(flights, random);
+            var underWay = new ArrayDeque<>(flights);
+            while (!underWay.isEmpty()) {
+                var flight = underWay.poll();
+                int to = number(flight.to());
+                boolean arrives = reached(flight.from()).contains(Statements.node(to));
+                if (arrives && random.nextInt(5) > 0) {
+                    var from = Statements.address(flight.from());
+                    var more = on(to, new FabricInput.Datagram(from, flight.datagram()));
+                    more.forEach(random.nextBoolean() ? underWay::addFirst : underWay::addLast);
+                }
+            }
+        }
+    }
+
+    private List<Flight> on(int number, FabricInput input) {
+        return places.get(number).node.on(input, now(), random).stream()
+                .filter(FabricEffect.Send.class::isInstance)
+                .map(FabricEffect.Send.class::cast)
+                .map(send -> new Flight(number, send.to(), send.datagram()))
+                .toList();
+    }
+
+    /** The connector reaches edges, and they it, by tunnels that both ends plan. */
+    private SortedSet<Subject> reached(int number) {
+        var reached = new TreeSet<Subject>();
+        for (int other = 0; other <= EDGES; other++) {
+            boolean star = number == 0 ^ other == 0;
+            if (star
+                    && !cutOff.contains(number)
+                    && !cutOff.contains(other)
+                    && places.get(number).tunnels(number).contains(Statements.node(other))
+                    && places.get(other).tunnels(other).contains(Statements.node(number))) {
+                reached.add(Statements.node(other));
+            }
+        }
+        return reached;
+    }
+
+    private static int number(IpAddress address) {
+        return IntStream.rangeClosed(0, EDGES)
+                .filter(each -> Statements.address(each).equals(address))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private Instant now() {
+        return NOW.plus(GossipSettings.DEFAULT.tick().multipliedBy(ticks));
+    }
+
+    private static List<SignedRecord> trust(long number, Signer... authorities) {
+        var listed =
+                Stream.of(authorities)
+                        .map(each ->
+                                new Authority(each.key(), new AuthorityConstraints.Everything()))
+                        .toList();
+        var subject = new Subject("beijing", "trust");
+        return List.of(
+                ROOT.sign(
+                        subject, FABRIC, new Version(1, number), new Payload.TrustBundle(listed)));
+    }
+
+    private static List<SignedRecord> revocation() {
+        var subject = new Subject("beijing", "key:" + LOST.key().hex());
+        var says = new Payload.Revocation(LOST.key(), "its key is lost");
+        return List.of(ROOT.sign(subject, FABRIC, new Version(1, 1), says));
+    }
+
+    /** All that an authority says of the fabric. */
+    private static List<SignedRecord> saidBy(Signer authority, long epoch) {
+        var said = new ArrayList<SignedRecord>();
+        said.add(
+                authority.sign(
+                        new Subject("beijing", "fabric"),
+                        FABRIC,
+                        new Version(epoch, 1),
+                        Statements.settings("beijing")));
+        for (int each = 0; each <= EDGES; each++) {
+            said.add(
+                    authority.sign(
+                            Statements.node(each),
+                            Statements.scope(each),
+                            new Version(epoch, 1),
+                            grant(each)));
+        }
+        var all = IntStream.rangeClosed(1, EDGES).boxed().toArray(Integer[]::new);
+        said.add(community(authority, epoch, all));
+        return said;
+    }
+
+    private static SignedRecord community(Signer authority, long epoch, Integer... members) {
+        return authority.sign(
+                new Subject("beijing", "community:line"),
+                new Scope.OfCommunity("line"),
+                new Version(epoch, 1),
+                Statements.line(members));
+    }
+
+    private static Payload.NodeGrant grant(int number) {
+        var like = Statements.grant(number);
+        return new Payload.NodeGrant(
+                like.name(),
+                like.roles(),
+                like.site(),
+                "",
+                "",
+                like.fabricAddress(),
+                like.podCidrs(),
+                List.of(),
+                like.communities(),
+                new TreeSet<>(),
+                TestKeys.signer(number).key(),
+                like.ikeKey());
+    }
+}

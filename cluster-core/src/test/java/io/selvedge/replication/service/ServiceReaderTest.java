@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.service;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.model.Intent;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Scope;
+import io.selvedge.model.ServiceParts;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.Subject;
+import io.selvedge.model.Version;
+import io.selvedge.replication.gossip.Statements;
+import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.record.RecordSigner;
+import io.selvedge.replication.trust.Trust;
+import io.selvedge.testing.TestKeys;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Whose word on services counts, and that many pods fit. */
+class ServiceReaderTest {
+    private static final RecordSigner AUTHORITY = TestKeys.signer(1);
+    private static final RecordSigner EDGE = TestKeys.signer(2);
+    private static final String TILL = "shop/till";
+
+    private final RecordSet held = new RecordSet();
+    private final ServiceReader reader = new ServiceReader();
+    private Trust trust = Statements.view(Statements.trusted(AUTHORITY.key())).trust();
+    private Services services = Services.NONE;
+    private long sequence;
+
+    @Test
+    void onlyAnAuthoritySaysWhatAServiceIs() {
+        hold(EDGE, TILL, till(9));
+        assertThat(read().get(TILL)).isNull();
+        hold(AUTHORITY, TILL, till(1));
+        hold(EDGE, TILL, till(9));
+        assertThat(pods()).isEqualTo(1);
+        assertThat(reader.read(held, trust)).as("without news").isNull();
+
+        trust =
+                Statements.view(
+                                Statements.trusted(AUTHORITY.key()),
+                                Statements.revoked(Statements.ROOT, AUTHORITY.key()))
+                        .trust();
+        assertThat(read().isEmpty()).isTrue();
+    }
+
+    @Test
+    void aChangeNamesItsServiceAloneAndTheLastWordEndsIt() {
+        IntStream.range(0, 200)
+                .forEach(i ->
+                        hold(
+                                AUTHORITY,
+                                "shop/s" + i,
+                                ServiceSpec.gone("shop", "s" + i).withPods(till(1).pods())));
+        hold(AUTHORITY, TILL, till(1));
+        var before = read();
+        hold(AUTHORITY, TILL, till(2));
+        assertThat(read().changedSince(before)).containsExactly(TILL);
+        hold(AUTHORITY, TILL, ServiceSpec.gone("shop", "till"));
+        assertThat(read().changedSince(before)).containsExactly(TILL);
+        assertThat(services.names()).hasSize(200).doesNotContain(TILL);
+    }
+
+    @Test
+    void aServiceWithAPodOnEachOfThousandsOfNodesTravelsInPartsOfWhichAPodChangesFew() {
+        var parts = parts(0, 3_000);
+        parts.forEach((name, part) ->
+                hold(
+                        AUTHORITY,
+                        name,
+                        part.spec()
+                                .withPods(
+                                        part.podsByNode().values().stream()
+                                                .flatMap(Set::stream)
+                                                .toList())));
+        assertThat(pods()).isEqualTo(3_000);
+        assertThat(parts(1, 3_000).entrySet())
+                .filteredOn(part -> !part.getValue().equals(parts.get(part.getKey())))
+                .hasSize(2);
+    }
+
+    private static SortedMap<String, Intent.ServiceIntent> parts(int from, int to) {
+        var pods = new TreeMap<String, SortedSet<ServiceSpec.Pod>>();
+        IntStream.range(from, to)
+                .forEach(i -> pods.put("node%04d".formatted(i), new TreeSet<>(List.of(pod(i)))));
+        var fabric =
+                new Intent.FabricIntent(
+                        "beijing", new TreeSet<>(), new TreeSet<>(), new TreeMap<>());
+        return new Intent(
+                        fabric,
+                        new TreeMap<>(),
+                        new TreeMap<>(),
+                        new TreeMap<>(Map.of(TILL, new Intent.ServiceIntent(till(0), pods))))
+                .inParts()
+                .services();
+    }
+
+    private static ServiceSpec till(int pods) {
+        return ServiceSpec.gone("shop", "till")
+                .reachedBy(List.of(IpAddress.parse("10.96.0.5")), new TreeSet<>())
+                .withPods(IntStream.range(0, pods).mapToObj(ServiceReaderTest::pod).toList());
+    }
+
+    private static ServiceSpec.Pod pod(int number) {
+        return new ServiceSpec.Pod(
+                new Subject("beijing", "%036d".formatted(number)),
+                "node-exporter-7d9f8b6c5d-" + number,
+                Cidr.parse("10.128.0.0/9").address(number),
+                ServiceSpec.Traits.PLAIN.hinted(
+                        List.of("edge-plant-line-" + number), List.of("cn-north-1a")));
+    }
+
+    private void hold(RecordSigner writer, String part, ServiceSpec spec) {
+        var record =
+                writer.sign(
+                        ServiceParts.subject("beijing", part),
+                        Scope.OfService.of(part),
+                        new Version(1, ++sequence),
+                        spec);
+        held.merge(record);
+        reader.note(record);
+    }
+
+    private Services read() {
+        services = Objects.requireNonNullElse(reader.read(held, trust), services);
+        return services;
+    }
+
+    private int pods() {
+        return Objects.requireNonNull(read().get(TILL)).spec().pods().size();
+    }
+}

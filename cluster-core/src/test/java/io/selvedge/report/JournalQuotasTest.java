@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.report;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.model.Subject;
+import io.selvedge.wire.ReportMessage;
+import java.time.Instant;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** I4: with what a hub earns room in the journal. */
+class JournalQuotasTest {
+    @ParameterizedTest
+    @CsvSource({"false, true, 3", "false, false, 1", "true, true, 0"})
+    void withWhatWasNewsFromOneThatIsNoHub(boolean ofHub, boolean news, int earned) {
+        var shares = new JournalQuotas();
+        var hub = shares.ofHub(new Subject("beijing", "hub"), 0);
+        var node = new Subject("beijing", "other");
+        var other = ofHub ? shares.ofHub(node, 0) : shares.of(node);
+        spendAll(hub);
+
+        for (int nonce = 1; nonce <= 3; nonce++) {
+            other.answered(
+                    new ReportMessage.Hello(nonce, 0),
+                    new Receipt.Opened(news ? nonce : 1, 0, false));
+        }
+
+        assertThat(spendAll(hub)).isEqualTo(earned);
+    }
+
+    private static int spendAll(JournalQuota share) {
+        int messages = 0;
+        for (; !share.isSpent(Instant.EPOCH); messages++) {
+            share.spend(new ReportMessage.Hello(1, 0));
+        }
+        return messages;
+    }
+}

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.dns.server;
+
+import io.netty.channel.IoEvent;
+import io.netty.channel.IoEventLoop;
+import io.netty.channel.IoRegistration;
+import io.netty.channel.epoll.EpollIoHandle;
+import io.netty.channel.epoll.EpollIoOps;
+import io.netty.channel.epoll.LinuxSocket;
+import io.netty.channel.unix.FileDescriptor;
+import io.netty.channel.unix.Socket;
+import io.selvedge.dns.message.DnsQuery;
+import io.selvedge.dns.resolve.DnsClient;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Answers the datagrams of one socket when Netty's epoll says that some have come: one call takes
+ * them, and one sends their responses. A channel would do the same with a dozen objects for each,
+ * which costs an edge's compiler a quarter more time.
+ */
+final class BatchUdpHandler implements EpollIoHandle, Sockets.Listening {
+    private static final Logger LOG = LoggerFactory.getLogger(BatchUdpHandler.class);
+
+    private final Socket socket;
+    private final ClientAdmission reception;
+    private final boolean open;
+    private final MmsgBuffer in = new MmsgBuffer(DnsQuery.SIZE_MAX);
+    private final MmsgBuffer out = new MmsgBuffer(DnsQuery.UDP_MAX);
+    private @Nullable IoRegistration registration;
+    private boolean reading;
+
+    private BatchUdpHandler(Socket socket, ClientAdmission reception, boolean open) {
+        this.socket = socket;
+        this.reception = reception;
+        this.open = open;
+    }
+
+    /** On the loop's thread; {@code shared} is SO_REUSEADDR. */
+    static BatchUdpHandler open(
+            DnsServer.Door door, boolean shared, ClientAdmission reception, IoEventLoop loop)
+            throws IOException {
+        var opened =
+                new BatchUdpHandler(
+                        LinuxSocket.newSocketDgram(Sockets.family(door.address())),
+                        reception,
+                        door.open());
+        try {
+            opened.socket.setReuseAddress(shared);
+            opened.socket.setReceiveBufferSize(Sockets.RECEIVE_BUFFER);
+            opened.socket.bind(door.address());
+            opened.registration = loop.register(opened).syncUninterruptibly().getNow();
+            opened.registration.submit(EpollIoOps.EPOLLIN);
+            return opened;
+        } catch (IOException | RuntimeException refused) {
+            opened.end();
+            throw refused;
+        }
+    }
+
+    @Override
+    public FileDescriptor fd() {
+        return socket;
+    }
+
+    @Override
+    public void handle(IoRegistration registered, IoEvent event) {
+        reading = true;
+        for (int i = 0, count = in.receive(socket.intValue()); i < count; i++) {
+            var peer = in.peer(i);
+            var client = reception.client(MmsgBuffer.addressOf(peer), open);
+            try {
+                if (client != null) {
+                    reception.take(in.read(i, reception.desk()), new Sender(peer, client));
+                }
+            } catch (RuntimeException bug) {
+                LOG.error("a query is not answered", bug);
+            }
+        }
+        reading = false;
+        out.send(socket.intValue());
+    }
+
+    @Override
+    public void end() {
+        if (registration != null) {
+            registration.cancel();
+        }
+        try {
+            socket.close();
+        } catch (IOException lost) {
+            LOG.debug("a socket is not closed", lost);
+        }
+    }
+
+    @Override
+    public void close() {
+        end();
+    }
+
+    private final class Sender implements DnsClient {
+        private final byte[] peer;
+        private final Client client;
+
+        Sender(byte[] peer, Client client) {
+            this.peer = peer;
+            this.client = client;
+        }
+
+        @Override
+        public Client client() {
+            return client;
+        }
+
+        @Override
+        public boolean isStream() {
+            return false;
+        }
+
+        @Override
+        public void send(byte[] response, int size) {
+            // Once it is closed, its number may be another file's.
+            if (socket.isOpen() && (!out.add(peer, response, size) || !reading)) {
+                out.send(socket.intValue());
+            }
+        }
+    }
+}

@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.dns.server;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.handler.codec.ByteToMessageDecoder;
+import io.netty.util.concurrent.ScheduledFuture;
+import io.selvedge.dns.resolve.DnsClient;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Answers one connection (RFC 7766): queries may follow each other without waiting, and are
+ * answered as they are ready. It reads no further while its client does not.
+ */
+final class DnsTcpHandler extends ByteToMessageDecoder implements DnsClient {
+    private static final Logger LOG = LoggerFactory.getLogger(DnsTcpHandler.class);
+    private static final int QUERY_MAX = 4_096;
+
+    private final ClientAdmission reception;
+    private final Channel channel;
+    private final Client client;
+    private final long idleNanos;
+    private long lastQuery = System.nanoTime();
+    private @Nullable ScheduledFuture<?> timer;
+    private int unanswered;
+    private boolean reading;
+    private boolean ended;
+
+    /**
+     * @param idle after so long without a whole query, it is closed
+     */
+    private DnsTcpHandler(
+            ClientAdmission reception, Channel channel, Client client, Duration idle) {
+        this.reception = reception;
+        this.channel = channel;
+        this.client = client;
+        this.idleNanos = idle.toNanos();
+    }
+
+    /** The door of a connection, or what closes it. */
+    static ChannelHandler of(
+            ClientAdmission reception, Channel channel, boolean open, Duration idle) {
+        var client =
+                channel.remoteAddress() instanceof InetSocketAddress peer
+                        ? reception.client(peer.getAddress().getAddress(), open)
+                        : null;
+        if (client == null || !reception.connect(client)) {
+            return new ChannelInboundHandlerAdapter() {
+                @Override
+                public void channelActive(ChannelHandlerContext context) {
+                    var _ = context.close();
+                }
+            };
+        }
+        var door = new DnsTcpHandler(reception, channel, client, idle);
+        channel.closeFuture().addListener(_ -> door.closed());
+        return door;
+    }
+
+    @Override
+    public void channelActive(ChannelHandlerContext context) {
+        watch();
+    }
+
+    private void watch() {
+        long left = lastQuery + idleNanos - System.nanoTime();
+        if (left > 0) {
+            timer = channel.eventLoop().schedule(this::watch, left, TimeUnit.NANOSECONDS);
+        } else {
+            var _ = channel.close();
+        }
+    }
+
+    private void closed() {
+        reception.disconnect(client);
+        if (timer != null) {
+            timer.cancel(false);
+        }
+    }
+
+    @Override
+    protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
+        reading = true;
+        while (channel.isWritable() && in.readableBytes() >= 2) {
+            int size = in.getUnsignedShort(in.readerIndex());
+            if (size > QUERY_MAX) {
+                var _ = channel.close();
+            }
+            if (size > QUERY_MAX || in.readableBytes() < 2 + size) {
+                break;
+            }
+            lastQuery = System.nanoTime();
+            unanswered++;
+            reception.take(in.skipBytes(2), size, this);
+            in.skipBytes(size);
+        }
+        reading = false;
+        pace();
+    }
+
+    /**
+     * Not after the client's last word: Netty's epoll has forgotten the socket then, and fails to
+     * wait for it again.
+     */
+    private void pace() {
+        if (!ended) {
+            channel.config().setAutoRead(channel.isWritable());
+        }
+    }
+
+    /** The decoder's own would ask for more, whether or not there is room. */
+    @Override
+    public void channelReadComplete(ChannelHandlerContext context) {
+        discardSomeReadBytes();
+        flush();
+    }
+
+    @Override
+    public void channelWritabilityChanged(ChannelHandlerContext context) {
+        if (channel.isWritable()) {
+            channel.eventLoop()
+                    .execute(() -> {
+                        pace();
+                        channel.pipeline()
+                                .fireChannelRead(Unpooled.EMPTY_BUFFER)
+                                .fireChannelReadComplete();
+                    });
+        }
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext context, Object event) {
+        if (event instanceof ChannelInputShutdownEvent) {
+            ended = true;
+            flush();
+        }
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        (cause instanceof IOException || cause instanceof UncheckedIOException
+                        ? LOG.atDebug()
+                        : LOG.atError())
+                .setCause(cause)
+                .log("a connection is ended");
+        var _ = context.close();
+    }
+
+    @Override
+    public Client client() {
+        return client;
+    }
+
+    @Override
+    public boolean isStream() {
+        return true;
+    }
+
+    @Override
+    public void send(byte[] response, int size) {
+        unanswered--;
+        var _ =
+                channel.write(
+                        channel.alloc()
+                                .directBuffer(2 + size)
+                                .writeShort(size)
+                                .writeBytes(response, 0, size),
+                        channel.voidPromise());
+        if (!reading) {
+            flush();
+        }
+    }
+
+    private void flush() {
+        if (ended && unanswered == 0 && actualReadableBytes() == 0) {
+            channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
+        } else {
+            channel.flush();
+        }
+    }
+}

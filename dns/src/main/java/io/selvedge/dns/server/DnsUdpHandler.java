@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.dns.server;
+
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.socket.DatagramPacket;
+import io.selvedge.dns.resolve.DnsClient;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Answers the datagrams of one of the JDK's sockets, one by one. */
+final class DnsUdpHandler extends SimpleChannelInboundHandler<DatagramPacket> {
+    private static final Logger LOG = LoggerFactory.getLogger(DnsUdpHandler.class);
+
+    private final ClientAdmission reception;
+    private final boolean open;
+
+    /**
+     * @param open whether it is for strangers
+     */
+    DnsUdpHandler(ClientAdmission reception, boolean open) {
+        this.reception = reception;
+        this.open = open;
+    }
+
+    @Override
+    protected void channelRead0(ChannelHandlerContext context, DatagramPacket packet) {
+        var client = reception.client(packet.sender().getAddress().getAddress(), open);
+        if (client != null) {
+            reception.take(
+                    packet.content(),
+                    packet.content().readableBytes(),
+                    new Sender(context, packet.sender(), client));
+        }
+    }
+
+    /** As when no route leads to a sender; the socket goes on. */
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        (cause instanceof IOException ? LOG.atDebug() : LOG.atError())
+                .setCause(cause)
+                .log("a query is not answered");
+    }
+
+    private record Sender(
+            ChannelHandlerContext context, InetSocketAddress address, DnsClient.Client client)
+            implements DnsClient {
+        @Override
+        public boolean isStream() {
+            return false;
+        }
+
+        @Override
+        public void send(byte[] response, int size) {
+            if (context.channel().isWritable()) {
+                var _ =
+                        context.writeAndFlush(
+                                new DatagramPacket(
+                                        context.alloc()
+                                                .directBuffer(size)
+                                                .writeBytes(response, 0, size),
+                                        address),
+                                context.voidPromise());
+            }
+        }
+    }
+}

@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.dns.server;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.socket.DatagramPacket;
+import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
+import io.selvedge.dns.message.ResponseWriter;
+import io.selvedge.dns.resolve.ResolverIo;
+import java.net.InetSocketAddress;
+import java.security.SecureRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** The real world of a responder. */
+final class SocketResolverIo implements ResolverIo {
+    /** Some servers send more than they were told. */
+    private static final int DATAGRAM_MAX = 4_096;
+
+    private final Sockets sockets;
+    private final SecureRandom random = new SecureRandom();
+
+    SocketResolverIo(Sockets sockets) {
+        this.sockets = sockets;
+    }
+
+    @Override
+    public long millis() {
+        return System.nanoTime() / 1_000_000;
+    }
+
+    @Override
+    public long random() {
+        return random.nextLong();
+    }
+
+    @Override
+    public Begun after(long millis, Runnable task) {
+        var timer = sockets.loop().schedule(task, millis, TimeUnit.MILLISECONDS);
+        return () -> timer.cancel(false);
+    }
+
+    @Override
+    public Begun ask(
+            InetSocketAddress upstream,
+            boolean tcp,
+            byte[] query,
+            Consumer<byte @Nullable []> heard) {
+        var call = new Call(heard);
+        sockets.loop().execute(() -> call.begin(upstream, tcp, query));
+        return call;
+    }
+
+    /** One query on a socket of its own, whose port the kernel draws. */
+    private final class Call extends SimpleChannelInboundHandler<Object> implements Begun {
+        private final Consumer<byte @Nullable []> heard;
+        private @Nullable Channel channel;
+        private boolean ended;
+
+        Call(Consumer<byte @Nullable []> heard) {
+            this.heard = heard;
+        }
+
+        void begin(InetSocketAddress upstream, boolean tcp, byte[] query) {
+            if (ended) {
+                return;
+            }
+            try {
+                var opened =
+                        tcp
+                                ? sockets.register(
+                                        sockets.stream(upstream),
+                                        new LengthFieldBasedFrameDecoder(
+                                                ResponseWriter.SIZE_MAX + 2, 0, 2, 0, 2),
+                                        this)
+                                : sockets.register(sockets.datagrams(upstream, DATAGRAM_MAX), this);
+                channel = opened;
+                opened.connect(upstream)
+                        .addListener(connected -> {
+                            if (connected.isSuccess()) {
+                                send(opened, tcp, query);
+                            } else {
+                                fail();
+                            }
+                        });
+            } catch (RuntimeException noSocket) {
+                fail();
+            }
+        }
+
+        private void send(Channel opened, boolean tcp, byte[] query) {
+            var bytes = opened.alloc().directBuffer(query.length + 2);
+            opened.writeAndFlush((tcp ? bytes.writeShort(query.length) : bytes).writeBytes(query))
+                    .addListener(sent -> {
+                        if (!sent.isSuccess()) {
+                            fail();
+                        }
+                    });
+        }
+
+        @Override
+        protected void channelRead0(ChannelHandlerContext context, Object message) {
+            if (!ended) {
+                heard.accept(
+                        ByteBufUtil.getBytes(
+                                message instanceof DatagramPacket packet
+                                        ? packet.content()
+                                        : (ByteBuf) message));
+            }
+        }
+
+        @Override
+        public void channelInactive(ChannelHandlerContext context) {
+            fail();
+        }
+
+        @Override
+        public void exceptionCaught(ChannelHandlerContext context, Throwable refused) {
+            fail();
+        }
+
+        private void fail() {
+            if (!ended) {
+                end();
+                heard.accept(null);
+            }
+        }
+
+        @Override
+        public void end() {
+            ended = true;
+            if (channel != null) {
+                var _ = channel.close();
+            }
+        }
+    }
+}

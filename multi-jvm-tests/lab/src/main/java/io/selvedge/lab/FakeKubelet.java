@@ -1,0 +1,228 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.lab;
+
+import io.selvedge.cli.node.NodeMain;
+import io.selvedge.disk.AtomicFile;
+import io.selvedge.lab.kubernetes.ClusterFolder;
+import java.io.File;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * What stands in for the kubelet of a machine: while a pod of Selvedge is placed there, the node
+ * runs, as a process of this build whatever the image is. It asks the API server as that Node and
+ * over the lab's network, so a cut cuts it off; an agent joins by a token of its pod.
+ */
+final class FakeKubelet {
+    private static final String READY =
+            "status: { conditions: [{ type: Ready, status: 'True' }], allocatable: { pods: 9, cpu: 2, memory: 2Gi } }";
+
+    private final LabPaths paths;
+    private final Lab lab;
+    private final String node;
+    private final List<String> kubectl;
+    private String running = "";
+    private String told = "";
+
+    private record Pod(
+            String name,
+            boolean deleted,
+            String audience,
+            String invitation,
+            List<String> arguments) {
+        static final String LINE =
+                "{.metadata.name}|{.metadata.deletionTimestamp}|{.spec..audience}|{.spec..secretKeyRef.name}|{.spec.containers[0].args[*]}{'\\n'}";
+
+        static Pod of(String line) {
+            var field = line.split("\\|", -1);
+            return new Pod(
+                    field[0],
+                    !field[1].isEmpty(),
+                    field[2],
+                    field[3],
+                    List.of(field[4].split(" ", -1)));
+        }
+    }
+
+    private FakeKubelet(LabPaths paths, String node) {
+        this.paths = paths;
+        this.lab = Lab.open(paths);
+        this.node = node;
+        var kubeconfig = new ClusterFolder(paths.kubernetes(), 0).kubeconfig("system:node:" + node);
+        this.kubectl =
+                paths.netns(node)
+                        .enter(
+                                List.of(
+                                        LabKubernetes.programs().path("kubectl"),
+                                        "--kubeconfig=" + kubeconfig,
+                                        "--namespace=selvedge",
+                                        "--request-timeout=10s"));
+    }
+
+    /** Starts one process for all machines, which ends with the lab. */
+    static void start(LabPaths paths, Lab lab) throws IOException {
+        // kubectl reads what it patches, which no kubelet does.
+        Exec.must(
+                lab.kubectl(
+                        List.of(
+                                "create",
+                                "clusterrole",
+                                "played",
+                                "--verb=get",
+                                "--resource=nodes/status,pods/status")),
+                "");
+        Exec.must(
+                lab.kubectl(
+                        List.of(
+                                "create",
+                                "clusterrolebinding",
+                                "played",
+                                "--clusterrole=played",
+                                "--group=system:nodes")),
+                "");
+        var command = new ArrayList<>(List.of("setsid"));
+        command.addAll(
+                Jvm.of(FakeKubelet.class.getName(), List.of(paths.base().toString(), paths.lab())));
+        new ProcessBuilder(paths.netns(LabTopology.WAN).enter(command))
+                .redirectInput(new File("/dev/null"))
+                .redirectOutput(paths.kubernetes().resolve("kubelets.log").toFile())
+                .redirectErrorStream(true)
+                .start();
+    }
+
+    public static void main(String[] lab) {
+        var paths = new LabPaths(Path.of(lab[0]), lab[1]);
+        Lab.fabric(paths)
+                .members()
+                .keySet()
+                .forEach(node -> Thread.ofPlatform().start(new FakeKubelet(paths, node)::run));
+    }
+
+    private void run() {
+        while (Files.exists(paths.fabric())) {
+            try {
+                if (told.isEmpty()) {
+                    must("patch", "node", node, "--subresource=status", "-p", READY);
+                }
+                watch();
+            } catch (IOException | LabException failed) {
+                System.err.println(node + ": " + failed.getMessage());
+            }
+            Await.pass(Duration.ofSeconds(1));
+        }
+    }
+
+    /** Until the request's time is over: a watch does not notice a cut. */
+    private void watch() throws IOException {
+        var watch =
+                new ProcessBuilder(
+                                kubectl(
+                                        "get",
+                                        "pods",
+                                        "--watch",
+                                        "--field-selector=spec.nodeName=" + node,
+                                        "-o",
+                                        "jsonpath=" + Pod.LINE))
+                        .redirectError(ProcessBuilder.Redirect.DISCARD)
+                        .start();
+        try (var lines = watch.inputReader(StandardCharsets.UTF_8)) {
+            for (var line = lines.readLine(); line != null; line = lines.readLine()) {
+                keep(Pod.of(line));
+            }
+        } finally {
+            watch.destroyForcibly();
+        }
+    }
+
+    private void keep(Pod pod) throws IOException {
+        if (pod.deleted()) {
+            if (pod.name().equals(running)) {
+                stop();
+            }
+            must("delete", "pod", pod.name(), "--force", "--ignore-not-found", "--wait=false");
+            return;
+        }
+        if (!pod.name().equals(running)) {
+            stop();
+            if (Files.notExists(paths.enrolment(node))) {
+                join(pod);
+            }
+            Files.write(
+                    paths.options(node),
+                    pod.arguments().stream()
+                            .filter(each -> each.startsWith(node + ":"))
+                            .map(each -> "-D" + each.substring(node.length() + 1))
+                            .toList());
+            lab.process(node).start();
+            running = pod.name();
+        }
+        var status = lab.status(node);
+        boolean ready = status != null && status.isWell();
+        if (!told.equals(running + ready)) {
+            must(
+                    "patch",
+                    "pod",
+                    running,
+                    "--subresource=status",
+                    "-p",
+                    "status: { phase: Running, conditions: [{ type: Ready, status: '%s' }], containerStatuses: [{ name: node, ready: %s, state: { running: {} } }] }"
+                            .formatted(ready ? "True" : "False", ready));
+            told = running + ready;
+        }
+    }
+
+    private void stop() {
+        running = "";
+        if (lab.process(node).pid().isPresent()) {
+            lab.process(node).kill();
+        }
+    }
+
+    private void join(Pod pod) throws IOException {
+        var join = new ArrayList<>(List.of("join", "-", "--folder=" + paths.enrolment(node)));
+        String typed;
+        if (pod.invitation().isEmpty()) {
+            var token = paths.node(node).resolve("token");
+            AtomicFile.writeSecret(
+                    token,
+                    must(
+                            "create",
+                            "token",
+                            "agent",
+                            "--audience=" + pod.audience(),
+                            "--bound-object-kind=Pod",
+                            "--bound-object-name=" + pod.name(),
+                            "--bound-object-uid="
+                                    + must(
+                                            "get",
+                                            "pod",
+                                            pod.name(),
+                                            "--template={{.metadata.uid}}")));
+            join.add("--token-file=" + token);
+            typed = must("get", "configmap", "entrance", "--template={{.data.entrance}}");
+        } else {
+            typed =
+                    must(
+                            "get",
+                            "secret",
+                            pod.invitation(),
+                            "--template={{.data.invitation | base64decode}}");
+        }
+        Exec.must(paths.netns(node).enter(Jvm.of(NodeMain.class.getName(), join)), typed);
+    }
+
+    private String must(String... arguments) {
+        return Exec.must(kubectl(arguments), "");
+    }
+
+    private List<String> kubectl(String... arguments) {
+        return Stream.concat(kubectl.stream(), Stream.of(arguments)).toList();
+    }
+}

@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.sim.world;
+
+import io.selvedge.model.Bytes;
+import io.selvedge.model.IpAddress;
+import io.selvedge.node.core.NodeInput;
+import io.selvedge.replication.gossip.GossipSettings;
+import io.selvedge.replication.node.FabricEffect;
+import io.selvedge.replication.node.FabricInput;
+import io.selvedge.replication.node.RecordReplica;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.sim.ike.OverlayPacket;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Drives {@link RecordReplica} with a disk and a socket. When the disk fails it starts again from
+ * what is there, as its actor does: without a socket, and knowing no neighbours until it is told.
+ */
+final class SimReplicaDriver {
+    private static final long TICK_MILLIS = GossipSettings.DEFAULT.tick().toMillis();
+    private static final long RESTART_MILLIS = 500;
+
+    private final SimNode node;
+    private final World world;
+    private final List<SignedRecord> enrolment;
+    private final Consumer<NodeInput> core;
+
+    /** What it was told while it was starting again. */
+    private final Deque<FabricInput> waiting = new ArrayDeque<>();
+
+    private @Nullable RecordReplica fabric;
+    private @Nullable IpAddress bound;
+    private long life;
+
+    SimReplicaDriver(SimNode node, List<SignedRecord> enrolment, Consumer<NodeInput> core) {
+        this.node = node;
+        this.world = node.world();
+        this.enrolment = enrolment;
+        this.core = core;
+    }
+
+    /** Null while it starts again. */
+    @Nullable RecordReplica fabric() {
+        return fabric;
+    }
+
+    /** The own address that datagrams are sent from; null without a socket. */
+    @Nullable IpAddress bound() {
+        return bound;
+    }
+
+    void open() {
+        long mine = ++life;
+        core.accept(new NodeInput.PartStarted());
+        try {
+            var held = node.store().open(node.random(), world.verifier()::verify);
+            fabric =
+                    new RecordReplica(
+                            new RecordReplica.Self(node.subject(), node.signer(), world.root()),
+                            held,
+                            node.store().reserved(),
+                            world.verifier(),
+                            GossipSettings.DEFAULT);
+        } catch (IOException unreadable) {
+            restart();
+            return;
+        }
+        world.witness().opened(node);
+        perform(fabric.start(enrolment, node.clock().steady(), node.random()));
+        while (life == mine && !waiting.isEmpty()) {
+            turn(waiting.remove());
+        }
+        tick(mine);
+    }
+
+    private void restart() {
+        fabric = null;
+        bound = null;
+        life++;
+        node.later(RESTART_MILLIS, this::open);
+    }
+
+    private void tick(long mine) {
+        if (life == mine) {
+            turn(new FabricInput.Underlay(List.of(world.underlay().addressOf(node.number()))));
+            turn(new FabricInput.Tick());
+            node.later(TICK_MILLIS, () -> tick(mine));
+        }
+    }
+
+    void bind(IpAddress address) {
+        if (fabric != null) {
+            bound = address;
+        }
+    }
+
+    /** Does what follows from an input, now or once it has started again. */
+    void input(FabricInput input) {
+        if (fabric == null) {
+            waiting.add(input);
+        } else {
+            turn(input);
+        }
+    }
+
+    /** A datagram has come for the node's address. */
+    void receive(int from, IpAddress source, Bytes datagram) {
+        var running = fabric;
+        if (running != null && bound != null) {
+            var input = new FabricInput.Datagram(source, datagram);
+            var effects = running.on(input, node.clock().steady(), node.random());
+            world.witness().received(node, from, effects);
+            perform(effects);
+        }
+    }
+
+    void overhear(Bytes announcement) {
+        turn(new FabricInput.Overheard(announcement));
+    }
+
+    private void turn(FabricInput input) {
+        var running = fabric;
+        if (running != null) {
+            perform(running.on(input, node.clock().steady(), node.random()));
+        }
+    }
+
+    private void perform(List<FabricEffect> effects) {
+        try {
+            for (var effect : world.code().order(effects)) {
+                node.fuse().step();
+                if (world.code().does(effect)) {
+                    perform(effect);
+                }
+            }
+            if (fabric != null) {
+                fabric.settle();
+            }
+        } catch (IOException failed) {
+            world.trace(node.number(), () -> "disk fails: " + failed.getMessage());
+            restart();
+        }
+    }
+
+    private void perform(FabricEffect effect) throws IOException {
+        var store = node.store();
+        switch (effect) {
+            case FabricEffect.Reserve(var upTo) -> store.reserve(upTo);
+            case FabricEffect.Store(var records) -> {
+                records.forEach(this::noteOwn);
+                store.append(records);
+                world.trace(node.number(), () -> "stores " + records);
+                world.witness().stored(node, records);
+            }
+            case FabricEffect.Forget(var records) -> {
+                world.witness().forgetting(node, records);
+                store.drop(records);
+            }
+            case FabricEffect.Send(var to, var datagram) -> send(to, datagram);
+            case FabricEffect.Announce(var bytes) -> world.announce(node.number(), bytes);
+            case FabricEffect.Believe(var view) -> {
+                world.witness().believed(node, view);
+                core.accept(new NodeInput.Believed(view));
+            }
+            case FabricEffect.Serve(var services) -> core.accept(new NodeInput.Served(services));
+            case FabricEffect.DetourHeard(var peer) -> core.accept(new NodeInput.DetourHeard(peer));
+            case FabricEffect.Refused(var from, var cause, var detail) ->
+                    world.trace(
+                            node.number(),
+                            () -> "refuses from " + from + ", " + cause + ": " + detail);
+            case FabricEffect.DuplicateIdentity(var seen) ->
+                    alarm("takes itself for doubled, at version " + seen);
+        }
+    }
+
+    /** What it signs counts as signed once it rests on a disk, from which it may be sent. */
+    private void noteOwn(SignedRecord record) {
+        if (record.header().writer().equals(node.signer().key())) {
+            world.notary().note(record);
+        }
+    }
+
+    private void alarm(String what) {
+        if (world.notary().isHonest(node.signer().key())) {
+            throw new InvariantViolation("no false alarm", "node " + node.number() + " " + what);
+        }
+    }
+
+    private void send(IpAddress to, Bytes datagram) {
+        var own = bound;
+        if (own != null) {
+            world.witness().sent(node, datagram);
+            var packet =
+                    new OverlayPacket(
+                            own, to, OverlayPacket.Kind.CONTROL, datagram.size() + 28, datagram);
+            world.forward(node.number(), packet);
+        }
+    }
+}

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.sim.world;
+
+import io.selvedge.model.AuthorityConstraints;
+import io.selvedge.model.Payload.TrustBundle;
+import io.selvedge.model.Payload.TrustBundle.Authority;
+import io.selvedge.model.RecordKey;
+import io.selvedge.model.Scope;
+import io.selvedge.model.Subject;
+import io.selvedge.model.Version;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.Signer;
+import java.util.List;
+
+/** The offline root of a simulated fabric, and the one authority that it trusts. */
+record SimTrustRoot(RecordKey root, Signer authority, SignedRecord bundle) {
+    private static final int ROOT = 10_000;
+    private static final int AUTHORITY = 10_001;
+
+    static SimTrustRoot by(FakeSigner notary) {
+        var root = notary.signer(ROOT);
+        var authority = notary.signer(AUTHORITY);
+        var says =
+                new TrustBundle(
+                        List.of(
+                                new Authority(
+                                        authority.key(), new AuthorityConstraints.Everything())));
+        var subject = new Subject(SimAuthority.CLUSTER, "trust");
+        var bundle = root.sign(subject, new Scope.Fabric(), new Version(1, 1), says);
+        notary.note(bundle);
+        return new SimTrustRoot(root.key(), authority, bundle);
+    }
+}

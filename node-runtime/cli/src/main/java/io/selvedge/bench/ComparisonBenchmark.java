@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.bench;
+
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.OutputOption;
+import io.selvedge.cli.support.Table;
+import io.selvedge.lab.Interruptible;
+import java.io.PrintWriter;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+
+/** A benchmark with rivals in it, and how its outcome is printed. */
+final class ComparisonBenchmark {
+    private ComparisonBenchmark() {}
+
+    /**
+     * @param wanted each a name, and the figures that are divided
+     */
+    static int run(
+            Benchmark benchmark, List<List<String>> wanted, OutputOption output, PrintWriter out) {
+        try (var _ = new Interruptible();
+                var current = Checkout.current()) {
+            var figures = benchmark.measure(current);
+            var values =
+                    figures.stream()
+                            .collect(Collectors.toMap(Measurement::name, Measurement::value));
+            var ratios = new LinkedHashMap<String, Object>();
+            var table = new Table("", "RATIO");
+            for (var ratio : wanted) {
+                double value =
+                        Math.round(
+                                        10_000
+                                                * Objects.requireNonNull(values.get(ratio.get(1)))
+                                                / Objects.requireNonNull(values.get(ratio.get(2))))
+                                / 10_000.0;
+                ratios.put(ratio.getFirst(), value);
+                table.row(ratio.getFirst(), String.format(Locale.ROOT, "%.4f", value));
+            }
+            var measured = new Comparison(new Series(current.name(), List.of(figures)), null);
+            var document = new LinkedHashMap<String, Object>(Map.of("ratios", ratios));
+            document.putAll(measured.document());
+            output.print(out, () -> measured.table() + "\n" + table, () -> document);
+            return ExitCode.DONE.code();
+        }
+    }
+}

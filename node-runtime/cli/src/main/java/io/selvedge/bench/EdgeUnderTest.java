@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.bench;
+
+import io.selvedge.authority.RecordKeyFile;
+import io.selvedge.driver.nft.service.NftServiceTable;
+import io.selvedge.lab.Await;
+import io.selvedge.lab.Exec;
+import io.selvedge.lab.Lab;
+import io.selvedge.lab.LabException;
+import io.selvedge.model.Scope;
+import io.selvedge.model.ServiceParts;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.Version;
+import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeSettings;
+import io.selvedge.node.store.RecordFile;
+import io.selvedge.replication.gossip.SignedDatagram;
+import io.selvedge.replication.record.RecordVerifier;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.Signer;
+import io.selvedge.wire.GossipMessage;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.DatagramChannel;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.regex.Pattern;
+import java.util.stream.DoubleStream;
+import java.util.stream.IntStream;
+
+/**
+ * The real node of an edge, to which the benchmark is authority and connector: it signs records,
+ * and sends them through the tunnel. So a change counts from where kube-proxy's does: when the news
+ * leave for the node.
+ */
+final class EdgeUnderTest implements AutoCloseable {
+    private static final String EDGE = "edge1";
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration SETTLING = Duration.ofSeconds(75);
+
+    /** A node takes no more from one sender. */
+    private static final Duration PACE = Duration.ofMillis(25);
+
+    /** For so long a node at rest takes less than a tenth of a processor. */
+    private static final Duration REST = Duration.ofSeconds(3);
+
+    private final Lab lab;
+    private final Signer authority;
+    private final Identity connector;
+    private final NodeSettings settings;
+    private final DatagramChannel socket;
+    private final NftCommitCounter commits;
+    private final String cluster;
+    private long sequence;
+    private int known;
+    private int changes;
+    private int changed;
+
+    EdgeUnderTest(Lab lab) throws IOException {
+        this.lab = lab;
+        var nodes = lab.files().resolve("nodes");
+        this.authority =
+                RecordKeyFile.read(
+                        nodes.resolve("cloud1/authority/authority.key"),
+                        "the lab has no authority");
+        this.connector = Identity.load(nodes.resolve("cloud1/enrolment"));
+        this.cluster = connector.subject().cluster();
+        this.settings = NodeSettings.load(nodes.resolve(EDGE, "node.conf"));
+        this.socket =
+                lab.netns("cloud1")
+                        .inside(() ->
+                                DatagramChannel.open()
+                                        .bind(at("cloud1", 0))
+                                        .connect(at(EDGE, settings.controlPort())));
+        this.commits = NftCommitCounter.in(lab.netns(EDGE));
+    }
+
+    private InetSocketAddress at(String node, int port) {
+        return new InetSocketAddress(lab.fabric().member(node).fabricAddress(), port);
+    }
+
+    NetworkProcesses processes() {
+        return NetworkProcesses.of(lab.netns(EDGE));
+    }
+
+    EdgeUnderTest stop() {
+        lab.process(EDGE).kill();
+        Exec.must(nft("delete table " + NftServiceTable.TABLE), "");
+        return this;
+    }
+
+    /** Adds to its disk what it would have heard. */
+    EdgeUnderTest learn(SyntheticServices crowd) throws IOException {
+        try (var file =
+                RecordFile.open(
+                        settings.dataDir().resolve("records"),
+                        new SecureRandom(),
+                        new RecordVerifier())) {
+            file.append(
+                    IntStream.range(known, crowd.size())
+                            .mapToObj(service -> sign(SyntheticServices.spec(cluster, service, 0)))
+                            .toList());
+        }
+        known = crowd.size();
+        return this;
+    }
+
+    /** Seconds until it has its rules. */
+    double start() {
+        double seconds = commits.untilServing(lab.process(EDGE)::start);
+        await(() -> lab.status(EDGE) != null);
+        Await.pass(Duration.ofSeconds(10)); // in which it finds that its peers are off
+        awaitRest();
+        return seconds;
+    }
+
+    double settledRss() {
+        Await.pass(SETTLING);
+        var jvm = processes().jvm();
+        return ServiceLab.median(
+                DoubleStream.generate(
+                                () -> {
+                                    Await.pass(Duration.ofSeconds(1));
+                                    return (double) jvm.bytes("VmRSS");
+                                })
+                        .limit(15));
+    }
+
+    /** Seconds from the deletion of its table until that is whole again. */
+    double reload() {
+        var request = nft("delete table " + NftServiceTable.TABLE);
+        double seconds = commits.untilServing(() -> Exec.must(request, ""));
+        awaitRest();
+        return seconds;
+    }
+
+    /**
+     * What follows a start or a load, such as a second look at the table, is not the next one's
+     * cost.
+     */
+    private void awaitRest() {
+        await(() -> {
+            var before = processes().time();
+            Await.pass(REST);
+            return processes().time().minus(before).compareTo(REST.dividedBy(10)) < 0;
+        });
+    }
+
+    /** Seconds until one pod's new address is in the kernel. */
+    double change(SyntheticServices crowd) {
+        changed = changes * 7_919 % crowd.size();
+        return tell(SyntheticServices.spec(cluster, changed, ++changes));
+    }
+
+    double tell(ServiceSpec spec) {
+        var datagram =
+                SignedDatagram.seal(
+                        connector.signer(), new GossipMessage.Push(List.of(sign(spec).bytes())));
+        double seconds =
+                commits.untilNext(() -> {
+                    try {
+                        socket.write(ByteBuffer.wrap(datagram.toArray()));
+                    } catch (IOException failed) {
+                        throw new UncheckedIOException(failed);
+                    }
+                });
+        LockSupport.parkNanos(PACE.toNanos());
+        return seconds;
+    }
+
+    /** Fails unless the kernel has all endpoints, and the last change. */
+    void confirm() {
+        var held = Exec.must(nft("list map " + NftServiceTable.TABLE + " to_tcp4"), "");
+        if (held.split(" \\. 8080", -1).length <= known * SyntheticServices.PODS
+                || !Pattern.compile(
+                                SyntheticServices.clusterIp(changed)
+                                        + " . 80 . \\d+ : "
+                                        + SyntheticServices.address(changed, 0, changes)
+                                        + " ")
+                        .matcher(held)
+                        .find()) {
+            throw new LabException("the kernel does not hold what was measured");
+        }
+    }
+
+    private SignedRecord sign(ServiceSpec spec) {
+        return authority.sign(
+                ServiceParts.subject(cluster, spec.id()),
+                Scope.OfService.of(spec.id()),
+                new Version(1, ++sequence),
+                spec);
+    }
+
+    private List<String> nft(String command) {
+        return lab.netns(EDGE).command(List.of("nft", command));
+    }
+
+    private static void await(BooleanSupplier condition) {
+        if (!Await.until(PATIENCE, condition)) {
+            throw new LabException(EDGE + " does not come to rest");
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        commits.close();
+        socket.close();
+    }
+}

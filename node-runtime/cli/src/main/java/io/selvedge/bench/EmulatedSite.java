@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.bench;
+
+import io.selvedge.driver.ipsec.Charon;
+import io.selvedge.driver.ipsec.CharonIpsec;
+import io.selvedge.driver.ipsec.CharonSettings;
+import io.selvedge.driver.ipsec.Esp;
+import io.selvedge.driver.ipsec.OwnIkeKey;
+import io.selvedge.lab.Exec;
+import io.selvedge.lab.Lab;
+import io.selvedge.lab.Netns;
+import io.selvedge.model.IpAddress;
+import io.selvedge.paths.IkeSa;
+import io.selvedge.plan.Diff;
+import io.selvedge.plan.IpsecResource;
+import io.selvedge.plan.IpsecResource.Connection;
+import io.selvedge.plan.Planned;
+import io.selvedge.plan.Reason;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Edges behind one address, each with its own key: one IKE daemon plays them, and its kernel
+ * answers their probes. Few, for what a daemon spends on a tunnel grows with how many it has.
+ */
+final class EmulatedSite implements AutoCloseable {
+    static final int EDGES = 50;
+
+    static final Path CHARON = Path.of("/usr/sbin/charon-systemd");
+
+    /** Beginnings under way. */
+    private static final int AT_ONCE = 5;
+
+    private final List<OwnIkeKey> keys;
+    private final List<Connection> connections;
+    private final Charon charon;
+    private final CharonIpsec daemon;
+
+    /**
+     * Plugs it into a LAN; the lab's end removes it.
+     *
+     * @param box that has the LAN's bridge
+     * @param outside its address there, in a /24
+     */
+    EmulatedSite(
+            Lab lab,
+            String name,
+            Netns box,
+            IpAddress outside,
+            List<Connection> connections,
+            List<OwnIkeKey> keys) {
+        this.keys = keys;
+        // It is told its address: to find it, the daemon would read all routes for each tunnel.
+        this.connections =
+                connections.stream()
+                        .map(each -> each.between(outside, each.remoteAddresses()))
+                        .toList();
+        var host = new Netns(box.name() + "-" + name);
+        Exec.must(List.of("ip", "netns", "add", host.name()), "");
+        Exec.must(
+                List.of("ip", "-n", box.name(), "-batch", "-"),
+                "link add %s master lan up type veth peer name eth0 netns %s\n"
+                        .formatted(name, host.name()));
+        var addresses =
+                connections.stream()
+                        .flatMap(each -> each.localSelectors().stream())
+                        .map(cidr -> Objects.requireNonNullElse(cidr.probe(), cidr.base()))
+                        .map(address -> "address add " + address + "/32 dev own\n")
+                        .collect(Collectors.joining());
+        Exec.must(
+                List.of("ip", "-n", host.name(), "-batch", "-"),
+                "link set lo up\nlink set eth0 up\naddress add %s/24 dev eth0\nlink add own up type bridge\n%s"
+                        .formatted(outside, addresses));
+        charon =
+                new Charon(
+                        new CharonSettings(
+                                lab.files().resolve(name), CHARON, host.command(List.of())),
+                        Esp.AUTO);
+        daemon = new CharonIpsec(charon, keys);
+    }
+
+    /** With a new daemon, which has no tunnel. */
+    void begin() throws IOException {
+        charon.stop();
+        var wanted = new TreeMap<String, Planned<IpsecResource>>();
+        Stream.<IpsecResource>concat(
+                        keys.stream().map(key -> new IpsecResource.OwnKey(key.publicKey())),
+                        connections.stream())
+                .forEach(resource ->
+                        wanted.put(
+                                resource.key(),
+                                new Planned<>(resource, new Reason("played", List.of()))));
+        daemon.apply(Diff.between(daemon.observe(), wanted));
+    }
+
+    /** Begins some of what is missing, and gives how many stand. */
+    long connect() throws IOException {
+        var all = daemon.associations();
+        long standing =
+                all.stream()
+                        .filter(each -> !each.children().isEmpty())
+                        .map(IkeSa::connection)
+                        .distinct()
+                        .count();
+        var begun = all.stream().map(IkeSa::connection).collect(Collectors.toSet());
+        long room = AT_ONCE - (begun.size() - standing);
+        for (var connection : connections) {
+            if (!begun.contains(connection.name()) && room-- > 0) {
+                daemon.initiate(connection);
+            }
+        }
+        return standing;
+    }
+
+    @Override
+    public void close() {
+        daemon.close();
+    }
+}

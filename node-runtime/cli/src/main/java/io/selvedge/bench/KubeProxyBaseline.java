@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.bench;
+
+import io.selvedge.lab.Await;
+import io.selvedge.lab.Exec;
+import io.selvedge.lab.Lab;
+import io.selvedge.lab.LabException;
+import io.selvedge.lab.Netns;
+import io.selvedge.lab.kubernetes.KubernetesPrograms;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The real kube-proxy in its nftables mode, fed by the lab's API server. It syncs at once, and
+ * never by the clock.
+ */
+final class KubeProxyBaseline implements AutoCloseable {
+    private static final Duration PATIENCE = Duration.ofMinutes(10);
+
+    private static final Pattern FULL_SYNC =
+            Pattern.compile("kubeproxy_sync_full_proxy_rules_duration_seconds_sum.*IPv4.* (\\S+)");
+
+    private final Lab lab;
+    private final Netns netns;
+    private final KubernetesPrograms programs;
+    private final NftCommitCounter commits;
+    private @Nullable Process process;
+    private int known;
+    private int changes;
+
+    KubeProxyBaseline(Lab lab, Netns netns, KubernetesPrograms programs) {
+        this.lab = lab;
+        this.netns = netns;
+        this.programs = programs;
+        this.commits = NftCommitCounter.in(netns);
+    }
+
+    NetworkProcesses processes() {
+        return NetworkProcesses.of(netns);
+    }
+
+    /** Its full load is as long as it says itself, which leaves out its start and its lists. */
+    List<Measurement> start(SyntheticServices crowd) throws IOException {
+        crowd.create(lab, known);
+        known = crowd.size();
+        var folder = lab.files().resolve("kubernetes");
+        var config =
+                Files.writeString(
+                        folder.resolve("proxy.yaml"),
+"""
+apiVersion: kubeproxy.config.k8s.io/v1alpha1
+kind: KubeProxyConfiguration
+mode: nftables
+hostnameOverride: far0
+clientConnection: { kubeconfig: %s }
+clusterCIDR: 10.244.0.0/16
+nftables: { minSyncPeriod: 1ms, syncPeriod: 1h }
+conntrack: { maxPerCore: 0, min: 0, tcpEstablishedTimeout: 0s, tcpCloseWaitTimeout: 0s }
+"""
+                                .formatted(lab.kubeconfig()));
+        long start = System.nanoTime();
+        process =
+                new ProcessBuilder(
+                                netns.command(
+                                        List.of(programs.path("kube-proxy"), "--config=" + config)))
+                        .redirectErrorStream(true)
+                        .redirectOutput(folder.resolve("proxy.log").toFile())
+                        .start();
+        var started = process;
+        if (!Await.until(PATIENCE, () -> !started.isAlive() || fullSync() > 0)
+                || !started.isAlive()) {
+            throw new LabException(
+                    "kube-proxy loads nothing:\n" + Files.readString(folder.resolve("proxy.log")));
+        }
+        var figures =
+                List.of(
+                        crowd.seconds(
+                                "kubeProxyStart",
+                                "  kube-proxy: from its start to the kernel",
+                                (System.nanoTime() - start) / 1e9),
+                        crowd.seconds("kubeProxyLoad", "    full load", fullSync()));
+        awaitRest();
+        return figures;
+    }
+
+    /** Seconds; 0 before the first. */
+    private double fullSync() {
+        Await.pass(Duration.ofMillis(200)); // Asking costs it.
+        var said =
+                netns.inside(() -> {
+                    try (var metrics =
+                            URI.create("http://127.0.0.1:10249/metrics").toURL().openStream()) {
+                        return new String(metrics.readAllBytes(), StandardCharsets.UTF_8);
+                    } catch (IOException notYet) {
+                        return "";
+                    }
+                });
+        return FULL_SYNC
+                .matcher(said)
+                .results()
+                .mapToDouble(found -> Double.parseDouble(found.group(1)))
+                .sum();
+    }
+
+    /** Seconds from the API server's answer until one pod's new address is in the kernel. */
+    double change(SyntheticServices crowd) {
+        int service = ++changes * 7_919 % crowd.size();
+        var patch =
+                lab.kubectl(
+                        List.of(
+                                "patch",
+                                "endpointslice",
+                                "till" + service,
+                                "--type=merge",
+                                "-p",
+                                "{\"endpoints\":%s}"
+                                        .formatted(SyntheticServices.endpoints(service, changes))));
+        var asking = new double[1];
+        double seconds =
+                commits.untilNext(() -> {
+                    long start = System.nanoTime();
+                    Exec.must(patch, "");
+                    asking[0] = (System.nanoTime() - start) / 1e9;
+                });
+        awaitRest();
+        return seconds - asking[0];
+    }
+
+    private void awaitRest() {
+        var all = processes();
+        Await.until(
+                PATIENCE,
+                () -> {
+                    var before = all.time();
+                    Await.pass(Duration.ofSeconds(1));
+                    return all.time().minus(before).toMillis() < 50;
+                });
+    }
+
+    double rss() {
+        return (double)
+                new ProcessFiles(Path.of("/proc/" + Objects.requireNonNull(process).pid()))
+                        .bytes("VmRSS");
+    }
+
+    void stop() {
+        if (process != null) {
+            process.destroyForcibly().onExit().join();
+            process = null;
+        }
+        Exec.must(netns.command(List.of("nft", "flush ruleset")), "");
+    }
+
+    @Override
+    public void close() {
+        stop();
+        commits.close();
+    }
+}

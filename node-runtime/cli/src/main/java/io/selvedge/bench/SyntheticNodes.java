@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.bench;
+
+import io.selvedge.actors.allocation.NodeKeys;
+import io.selvedge.authority.RegisteredNode;
+import io.selvedge.authority.RegistrationsFolder;
+import io.selvedge.pki.IkeKeys;
+import io.selvedge.pki.RecordKeys;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * So many more edges for the demo's fabric, ten to a site and none with a machine, and as many
+ * Services of ten pods.
+ */
+record SyntheticNodes(int size) {
+    /** As many as have room in half of the demo's cluster CIDR. */
+    private static final int SIZE_MAX = 2_048;
+
+    private static final int TOGETHER = 10;
+
+    SyntheticNodes {
+        if (size < 1 || size > SIZE_MAX) {
+            throw new IllegalArgumentException("--nodes must be 1 to " + SIZE_MAX);
+        }
+    }
+
+    /** A grant with its roster, and a service, which has none. */
+    int records() {
+        return 3 * size;
+    }
+
+    /** A file for each site. */
+    void write(Path folder) throws IOException {
+        for (int i = 0; i < size; i++) {
+            Files.writeString(
+                    folder.resolve("site%d.yaml".formatted(i / TOGETHER)),
+                    manifests(i),
+                    StandardOpenOption.CREATE,
+                    StandardOpenOption.APPEND);
+        }
+    }
+
+    /** Without the Services. */
+    void writeNodes(Path folder) throws IOException {
+        Files.writeString(
+                folder.resolve("crowd.yaml"),
+                IntStream.range(0, size)
+                        .mapToObj(this::manifests)
+                        .map(text -> text.substring(0, text.indexOf("---", 1)))
+                        .collect(Collectors.joining()));
+    }
+
+    private String manifests(int i) {
+        var text =
+                new StringBuilder(
+                        """
+                        ---
+                        apiVersion: v1
+                        kind: Node
+                        metadata:
+                          name: off%1$d
+                          labels: { node-role.kubernetes.io/edge: "", selvedge.io/site: site%2$d }
+                        spec: { podCIDRs: [%3$s/28] }
+                        ---
+                        apiVersion: v1
+                        kind: Service
+                        metadata: { name: till%1$d, namespace: default }
+                        spec: { clusterIP: %4$s, ports: [{ name: http, port: 80 }] }
+                        ---
+                        apiVersion: discovery.k8s.io/v1
+                        kind: EndpointSlice
+                        metadata: { name: till%1$d, namespace: default, labels: { kubernetes.io/service-name: till%1$d } }
+                        addressType: IPv4
+                        ports: [{ name: http, port: 8080 }]
+                        endpoints:
+                        """
+                                .formatted(
+                                        i,
+                                        i / TOGETHER,
+                                        address(i, 0),
+                                        "10.96.%d.%d".formatted(1 + i / 250, 1 + i % 250)));
+        for (int pod = 0; pod < TOGETHER; pod++) {
+            int node = (i + pod) % size;
+            text.append(
+                    "- { addresses: [%s], nodeName: off%d, targetRef: { kind: Pod, name: till%d-%d } }%n"
+                            .formatted(address(node, 2 + pod), node, i, pod));
+        }
+        return text.toString();
+    }
+
+    private static String address(int node, int host) {
+        return "10.244.%d.%d".formatted(128 + node / 16, node % 16 * 16 + host);
+    }
+
+    /** Gives their IKE keys. */
+    List<IkeKeys> register(RegistrationsFolder registrations) throws IOException {
+        var random = new SecureRandom();
+        var all = Stream.generate(() -> IkeKeys.generate(random)).limit(size).toList();
+        for (int i = 0; i < size; i++) {
+            var keys = new NodeKeys(RecordKeys.generate(random).recordKey(), all.get(i).ikeKey());
+
+            registrations.put("off" + i, new RegisteredNode(keys, new TreeSet<>()));
+        }
+        return all;
+    }
+}

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.bench;
+
+import io.selvedge.bench.Measurement.Unit;
+import io.selvedge.lab.Exec;
+import io.selvedge.lab.Lab;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.Subject;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * So many services of three pods, for each contestant in its own words. A pod's life is the number
+ * of times that it has moved.
+ */
+record SyntheticServices(int size) {
+    static final int PODS = 3;
+    private static final int WRITERS = 4;
+
+    Measurement figure(String name, String words, Unit unit, double value) {
+        return new Measurement(name + "_" + size, words, unit, value);
+    }
+
+    Measurement seconds(String name, String words, double value) {
+        return figure(name, words, Unit.SECONDS, value);
+    }
+
+    static String clusterIp(int service) {
+        return "10.96.%d.%d".formatted(1 + service / 250, 1 + service % 250);
+    }
+
+    /** The first of a service's pods is the one that moves. */
+    static String address(int service, int pod, int life) {
+        int place = service + (pod == 0 ? life : 0);
+        return "10.244.%d.%d".formatted(64 * (pod + 1) + place / 250 % 64, 2 + place % 250);
+    }
+
+    private static String podName(int service, int pod) {
+        return "till%d-7d9c5b6f48-x2k4%d".formatted(service, pod);
+    }
+
+    static ServiceSpec spec(String cluster, int service, int life) {
+        return spec(
+                "till" + service,
+                clusterIp(service),
+                8080,
+                IntStream.range(0, PODS)
+                        .mapToObj(pod ->
+                                new ServiceSpec.Pod(
+                                        new Subject(cluster, new UUID(1, pod).toString()),
+                                        podName(service, pod),
+                                        IpAddress.parse(address(service, pod, life)),
+                                        null))
+                        .toList());
+    }
+
+    static ServiceSpec spec(String name, String clusterIp, int target, List<ServiceSpec.Pod> pods) {
+        return ServiceSpec.gone("default", name)
+                .reachedBy(
+                        List.of(IpAddress.parse(clusterIp)),
+                        new TreeSet<>(List.of(new ServiceSpec.Port("http", "TCP", 80, target, 0))))
+                .withPods(pods);
+    }
+
+    /** Has a lab's API server know all but the first so many. */
+    void create(Lab lab, int known) {
+        var kubectl = lab.kubectl(List.of("create", "--validate=false", "-f", "-"));
+        try (var writers = Executors.newVirtualThreadPerTaskExecutor()) {
+            IntStream.range(0, WRITERS)
+                    .mapToObj(writer ->
+                            IntStream.range(known, size)
+                                    .filter(service -> service % WRITERS == writer)
+                                    .mapToObj(SyntheticServices::manifests)
+                                    .collect(Collectors.joining()))
+                    .map(text ->
+                            CompletableFuture.supplyAsync(() -> Exec.must(kubectl, text), writers))
+                    .toList()
+                    .forEach(CompletableFuture::join);
+        }
+    }
+
+    private static String manifests(int service) {
+        return
+"""
+---
+{ apiVersion: v1, kind: Service, metadata: { name: till%1$d }, spec: { clusterIP: %2$s, ports: [{ name: http, port: 80 }] } }
+---
+{ apiVersion: discovery.k8s.io/v1, kind: EndpointSlice, metadata: { name: till%1$d, labels: { kubernetes.io/service-name: till%1$d } },
+  addressType: IPv4, ports: [{ name: http, port: 8080 }], endpoints: %3$s }
+"""
+                .formatted(service, clusterIp(service), endpoints(service, 0));
+    }
+
+    /** As JSON. */
+    static String endpoints(int service, int life) {
+        return IntStream.range(0, PODS)
+                .mapToObj(pod ->
+"""
+{"addresses":["%s"],"nodeName":"far%d","targetRef":{"kind":"Pod","name":"%s"}}\
+"""
+                                .formatted(address(service, pod, life), pod, podName(service, pod)))
+                .collect(Collectors.joining(",", "[", "]"));
+    }
+}

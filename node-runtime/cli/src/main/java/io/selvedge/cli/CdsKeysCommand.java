@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli;
+
+import io.selvedge.cli.node.CdsTrainingCommand;
+import io.selvedge.cli.node.ClassPreloader;
+import io.selvedge.cli.node.NodeMain;
+import io.selvedge.lab.LabCommand;
+import io.selvedge.membership.TlsStores;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Role;
+import io.selvedge.pki.CertificateAuthority;
+import io.selvedge.pki.IkeKeys;
+import io.selvedge.pki.TlsIdentity;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/**
+ * {@code selvedge train-keys}: the keys with which {@link CdsTrainingCommand} plays two nodes. An
+ * edge, as which that runs, has nothing to make keys with. The classes of this run are the archive
+ * of the command line, so it also plays what people type.
+ */
+@Command(
+        name = "train-keys",
+        hidden = true,
+        description = "Make the keys that 'train' needs.",
+        footer = "  selvedge train-keys --folder keys")
+final class CdsKeysCommand implements Callable<Integer> {
+    @Option(
+            names = "--folder",
+            required = true,
+            paramLabel = "FOLDER",
+            description = "Where to write them.")
+    private Path folder = Path.of("");
+
+    @Override
+    public Integer call() throws IOException {
+        var random = new SecureRandom();
+        var now = Instant.now();
+        var authority = CertificateAuthority.create("train", now, random);
+        var nodes =
+                Map.of(Role.CLOUD, CdsTrainingCommand.CLOUD, Role.EDGE, CdsTrainingCommand.EDGE);
+        for (var node : nodes.entrySet()) {
+            write(authority, node.getKey(), node.getValue(), now, random);
+        }
+        CliCdsTraining.play(folder);
+        ClassPreloader.loadWith(Selvedge.class, LabCommand.class, NodeMain.class);
+        return 0;
+    }
+
+    private void write(
+            CertificateAuthority authority,
+            Role role,
+            IpAddress address,
+            Instant now,
+            SecureRandom random)
+            throws IOException {
+        var keys = IkeKeys.generate(random);
+        var holder = new CertificateAuthority.Holder("train", role.toString(), address);
+        var certificate = authority.issue(holder, keys.ikeKey(), now, random);
+        var identity = new TlsIdentity(keys.privateKey(), certificate, authority.certificate());
+        TlsStores.write(Files.createDirectories(folder.resolve(role.toString())), identity, random);
+    }
+}

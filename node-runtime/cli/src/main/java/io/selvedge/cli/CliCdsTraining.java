@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli;
+
+import com.typesafe.config.ConfigUtil;
+import io.selvedge.cli.node.FastPathArgs;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.lab.LabException;
+import io.selvedge.lab.LabSession;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.Writer;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/** Commands as people type them, to a cloud node that has something to tell of each kind. */
+final class CliCdsTraining {
+    private static final String SOMETHING =
+            """
+            {"status":200,"body":{"at":"2026-12-31T00:00:00.5Z","from":"a","to":"b",
+             "subjects":["x/a","x/b"],"milliseconds":[1.5],"awaited":["b"],
+             "nodes":[{"node":"a","name":"a","subject":"x/a","health":"carries","roles":["edge"],
+              "since":"2026-01-01T00:00:00Z","wrong":["so"],"tunnels":1,"current":true}],
+             "tunnels":[{"low":"a","high":"b","state":"lost","ends":[{"detail":"so"}]}],
+             "entries":[{"sequence":1,"happened":"2026-01-01T00:00:00Z","says":"so",
+              "cause":{"rule":"so","records":["x"]}}],
+             "ways":[{"from":"a","to":"b","links":[{"link":"path","state":"weak","says":"so","fix":"so"}]}]}}
+            """
+                    .replace("\n", "");
+
+    private static final List<String> ANSWERS =
+            List.of(
+                    SOMETHING,
+                    SOMETHING
+                            .replace("carries", "dead")
+                            .replace(
+                                    "\"awaited\":[\"b\"]",
+                                    "\"broken\":{\"link\":\"route\",\"fix\":\"'selvedge doctor'\"}"),
+                    SOMETHING.replace("awaited", "problems"),
+                    "{\"status\":404,\"body\":{\"problem\":\"so\"}}");
+
+    private static final List<String> QUESTIONS =
+            List.of("status", "explain a b", "why-not a b", "status -o json");
+    private static final List<String> OTHERS = List.of("doctor", "history a", "ping a b");
+
+    private CliCdsTraining() {}
+
+    /**
+     * Takes a folder, and plays {@link FastPathArgs}s alone, however they may end. An AOT cache
+     * (JEP 483) loads all that it has at each start, so it pays only where most of that is needed.
+     */
+    public static void main(String[] arguments) throws IOException {
+        var folder = Path.of(arguments[0]);
+        for (var answer : ANSWERS) {
+            play(folder, QUESTIONS, answer);
+        }
+        try {
+            LabSession.authoritySocket("rehearsal");
+        } catch (LabException none) {
+            // It has loaded what finds one.
+        }
+        var socket = folder.resolve("node.sock");
+        try (var _ = serve(socket, SOMETHING)) {
+            Selvedge.main(new String[] {"status", "--socket", socket.toString()});
+        }
+    }
+
+    static void play(Path folder) throws IOException {
+        play("help");
+        play("version -o json");
+        play(folder, QUESTIONS, SOMETHING);
+        play(folder, OTHERS, SOMETHING);
+    }
+
+    private static void play(Path folder, List<String> lines, String answer) throws IOException {
+        var socket = folder.resolve("node.sock");
+        var config =
+                Files.writeString(
+                        folder.resolve("node.conf"),
+                        """
+                        # Each kind of value.
+                        selvedge.node { name = a, data-dir = %s, lan { port = 1, announce = true }, uplinks = [] }
+                        selvedge.node.reconcile.interval = 1 s
+                        """
+                                .formatted(ConfigUtil.quoteString(folder.toString())));
+        try (var _ = serve(socket, answer)) {
+            for (var line : lines) {
+                play(line + " --config " + config);
+            }
+        }
+    }
+
+    /** No {@code LineServer}, whose logger would be recorded too. */
+    private static ServerSocketChannel serve(Path socket, String answer) throws IOException {
+        Files.deleteIfExists(socket);
+        var server =
+                ServerSocketChannel.open(StandardProtocolFamily.UNIX)
+                        .bind(UnixDomainSocketAddress.of(socket));
+        Thread.ofPlatform()
+                .daemon()
+                .start(() -> {
+                    while (server.isOpen()) {
+                        try (var client = server.accept()) {
+                            client.read(ByteBuffer.allocate(1_024));
+                            client.write(StandardCharsets.UTF_8.encode(answer));
+                        } catch (IOException over) {
+                            // Whoever asked says so.
+                        }
+                    }
+                });
+        return server;
+    }
+
+    private static void play(String line) {
+        var arguments = line.split(" ");
+        var nobody = new PrintWriter(Writer.nullWriter());
+        var question = FastPathArgs.of(arguments);
+        var answer = question == null ? null : Selvedge.answer(question);
+        int code =
+                question == null || answer == null
+                        ? Selvedge.commandLine(arguments).setOut(nobody).execute(arguments)
+                        : question.print(answer, nobody, nobody, Selvedge::commandLine);
+        if (code == ExitCode.USAGE.code()) {
+            throw new IllegalStateException("'%s' ended with %d".formatted(line, code));
+        }
+    }
+}

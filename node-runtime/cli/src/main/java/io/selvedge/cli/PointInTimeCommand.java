@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli;
+
+import io.selvedge.cli.node.FastPathArgs;
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.FabricApi;
+import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.OutputOption;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** A command that shows how things stood at a moment. */
+abstract class PointInTimeCommand implements Callable<Integer> {
+    /** For an authority that has just started. */
+    private static final int PATIENCE_SECONDS = 5;
+
+    private final String path;
+    private final String things;
+
+    @SuppressWarnings("NullAway.Init") // making one would start picocli
+    @Spec
+    private CommandSpec spec;
+
+    @Mixin private AuthorityClient authority = new AuthorityClient();
+
+    @Option(
+            names = "--at",
+            paramLabel = "TIME",
+            description =
+                    "2026-11-22T14:00:00Z, 2026-11-22 14:00, 14:00, yesterday 14:00, 10m (ago); now"
+                            + " without it.")
+    private @Nullable String at;
+
+    @Mixin private OutputOption output = new OutputOption();
+
+    /**
+     * @param things the field of an answer that every fabric has something in
+     */
+    PointInTimeCommand(String path, String things) {
+        this.path = path;
+        this.things = things;
+    }
+
+    /** Whom to ask how nodes fare; nobody for a moment of the past, or for a document. */
+    final Optional<FabricApi> present() {
+        return at == null && !output.isJson() ? Optional.of(authority) : Optional.empty();
+    }
+
+    /** What people are shown, in lines that end. */
+    abstract String text(JsonView answer);
+
+    String page(JsonView answer) {
+        return "as of %s%n%n%s".formatted(answer.time("at"), text(answer));
+    }
+
+    private boolean isEarly(JsonView answer) {
+        return at == null && answer.objects(things).isEmpty() && answer.texts("problems").isEmpty();
+    }
+
+    /** Waits a little for an authority that has just started. */
+    private JsonView answer() throws IOException {
+        Map<String, String> query =
+                at == null ? Map.of() : Map.of("at", TimeParser.fromNow().parse(at).toString());
+        var answer = new JsonView(authority.get(path, query));
+        for (int i = 0; i < PATIENCE_SECONDS * 2 && isEarly(answer); i++) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(500));
+            answer = new JsonView(authority.get(path, query));
+        }
+        if (isEarly(answer)) {
+            throw new CommandException(
+                    ExitCode.UNREACHABLE,
+                    "the authority has yet to read its journal: ask again soon, or the nodes themselves (selvedge doctor)");
+        }
+        return answer;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        return print(spec.commandLine().getOut()).code();
+    }
+
+    /** What it would do, had picocli read that question. */
+    FastPathArgs.Answer answer(FastPathArgs question) {
+        authority = new AuthorityClient(question);
+        output = OutputOption.of(question.json());
+        return this::print;
+    }
+
+    ExitCode print(PrintWriter out) throws IOException {
+        var answer = answer();
+        output.print(out, () -> page(answer), answer::fields);
+        return ExitCode.DONE;
+    }
+}

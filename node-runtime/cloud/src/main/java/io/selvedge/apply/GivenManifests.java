@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.apply;
+
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.manifests.FolderChange;
+import io.selvedge.manifests.FolderSnapshot;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+
+/** What somebody hands to a command: a file, a folder of such, or {@code -} for standard input. */
+final class GivenManifests {
+    static final FolderSnapshot.Whole NOTHING =
+            new FolderSnapshot.Whole(new TreeMap<>(), new TreeSet<>());
+
+    private static final String FIRST = "stdin.yaml";
+    private static final Pattern PIPED = Pattern.compile("stdin(-\\d+)?\\.yaml");
+
+    private GivenManifests() {}
+
+    /** As files that are to come into a folder. */
+    static FolderChange of(Path path, FolderSnapshot folder) throws IOException {
+        return isPiped(path)
+                ? piped(System.in, folder instanceof FolderSnapshot.Whole whole ? whole : NOTHING)
+                : FolderChange.putting(path);
+    }
+
+    /** As a folder of their own. */
+    static FolderSnapshot.Whole alone(Path path) throws IOException {
+        return (FolderSnapshot.Whole) of(path, NOTHING).over(NOTHING);
+    }
+
+    static String name(Path path) {
+        return isPiped(path) ? "standard input" : path.toString();
+    }
+
+    private static boolean isPiped(Path path) {
+        return path.toString().equals("-");
+    }
+
+    /** Takes the place of what came the same way only when it has all objects of that. */
+    static FolderChange piped(InputStream in, FolderSnapshot.Whole folder) throws IOException {
+        var bytes = FolderChange.content(in);
+        var text =
+                ManifestText.of(
+                        (FolderSnapshot.Whole) FolderChange.put(FIRST, bytes).over(NOTHING), FIRST);
+        if (text.text().isBlank()) {
+            throw new CommandException(
+                    ExitCode.USAGE,
+                    "standard input has no manifests in UTF-8: see what the command before it prints");
+        }
+        var keys = text.keys();
+        for (var file : folder.files().keySet()) {
+            if (PIPED.matcher(file).matches() && ManifestText.of(folder, file).hasNoneBut(keys)) {
+                return FolderChange.put(file, bytes);
+            }
+        }
+        var name = FIRST;
+        for (int i = 2; folder.files().containsKey(name) || folder.tooLong().contains(name); i++) {
+            name = "stdin-" + i + ".yaml";
+        }
+        return FolderChange.put(name, bytes);
+    }
+}

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.apply;
+
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Where an object is in a text: its document, or its item in a List as kubectl prints one. Found by
+ * the looks of lines, so whoever cuts there reads the result again.
+ *
+ * @param to exclusive
+ * @param mark what an item begins with, up to its content; empty for a document
+ */
+record ObjectSpan(int from, int to, String mark) {
+    /** Begins a document, also where it stands in a text over several lines. */
+    private static final Pattern DOCUMENT = Pattern.compile("(?m)^---(?=\\s|$)");
+
+    private static final Pattern ITEMS =
+            Pattern.compile("(?m)^items: *(?:#.*)?\\R(?: *(?:#.*)?\\R)*+( *)- ");
+
+    /** Of the object in which a line is, counted from 1. */
+    static ObjectSpan of(String text, int line) {
+        var document = document(text, line);
+        var item = document.item(text, offset(text, line));
+        return item == null ? document : item;
+    }
+
+    /** The same, but a List goes with its only item. */
+    static ObjectSpan toCut(String text, int line) {
+        var document = document(text, line);
+        var span = of(text, line);
+        boolean alone =
+                document.item(text, span.from - 1) == null && document.item(text, span.to) == null;
+        return alone ? document : span;
+    }
+
+    static int offset(String text, int line) {
+        int at = 0;
+        for (int i = 1; i < line; i++) {
+            at = text.indexOf('\n', at) + 1;
+        }
+        return at;
+    }
+
+    boolean isItem() {
+        return !mark.isEmpty();
+    }
+
+    /** The object as a document. */
+    String read(String text) {
+        return text.substring(from + mark.length(), to)
+                .replaceAll("\n {0,%d}".formatted(mark.length()), "\n");
+    }
+
+    /** The text with a document in its place. */
+    String write(String text, String document) {
+        return text.substring(0, from)
+                + mark
+                + document.replaceAll("\n(?=.)", "\n" + " ".repeat(mark.length()))
+                + text.substring(to);
+    }
+
+    private static ObjectSpan document(String text, int line) {
+        int at = offset(text, line);
+        int from = 0;
+        var begins = DOCUMENT.matcher(text);
+        while (begins.find()) {
+            if (begins.start() > at) {
+                return new ObjectSpan(from, begins.start(), "");
+            }
+            from = begins.start();
+        }
+        return new ObjectSpan(from, text.length(), "");
+    }
+
+    private @Nullable ObjectSpan item(String text, int at) {
+        var items = ITEMS.matcher(text).region(from, to);
+        if (!items.find() || at < items.start(1)) {
+            return null;
+        }
+        var begin = items.group(1) + "- ";
+        var ends =
+                Pattern.compile("(?m)^ {0,%d}[^\\s#]".formatted(items.group(1).length()))
+                        .matcher(text)
+                        .region(items.start(1), to);
+        int first = items.start(1);
+        int last = to;
+        while (ends.find() && last == to) {
+            if (ends.start() > at) {
+                last = ends.start();
+            } else {
+                first = ends.start();
+            }
+        }
+        return at < to && text.startsWith(begin, first) ? new ObjectSpan(first, last, begin) : null;
+    }
+}

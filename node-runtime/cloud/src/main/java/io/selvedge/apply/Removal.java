@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.apply;
+
+import io.selvedge.actors.intent.Declaration;
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.manifests.FolderChange;
+import io.selvedge.manifests.FolderSnapshot;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds what has to become of manifests so that something is gone from them. An object that shares
+ * its file is cut out with its document, when that leaves all others word for word.
+ */
+final class Removal {
+    private static final List<String> KINDS =
+            List.of(
+                    "Node",
+                    "Community",
+                    "Fabric",
+                    "Service",
+                    "EndpointSlice",
+                    "Cluster",
+                    "ServiceCIDR",
+                    "IPPool",
+                    "IPAMBlock");
+
+    private Removal() {}
+
+    /** The kind that somebody means, one or many; null when there is none of that name. */
+    static @Nullable String kind(String said) {
+        var one = said.toLowerCase(Locale.ROOT).replaceFirst("ies$", "y").replaceFirst("s$", "");
+        return KINDS.stream()
+                .filter(kind -> kind.toLowerCase(Locale.ROOT).equals(one))
+                .findFirst()
+                .orElse(null);
+    }
+
+    static FolderChange of(String what, FolderSnapshot folder) {
+        var whole = whole(folder);
+        int slash = what.indexOf('/');
+        var kind = slash < 0 ? null : kind(what.substring(0, slash));
+        if (kind != null) {
+            return ofObjects(Set.of(Declaration.key(kind, what.substring(slash + 1))), whole);
+        }
+        var file = String.valueOf(Path.of(what).getFileName());
+        if (!whole.files().containsKey(file) && !whole.tooLong().contains(file)) {
+            throw new CommandException(
+                    ExitCode.NOT_FOUND,
+                    "the authority reads no file %s, but %s; one object of a file goes as KIND/NAME"
+                            .formatted(file, String.join(", ", whole.files().keySet())));
+        }
+        return FolderChange.removing(file);
+    }
+
+    /** Of all objects that some manifests name; what else these say of them does not count. */
+    static FolderChange ofAll(FolderSnapshot.Whole named, FolderSnapshot folder) {
+        var keys = new TreeSet<String>();
+        for (var file : named.files().keySet()) {
+            var text = ManifestText.of(named, file);
+            for (var wrong : text.read().rejections()) {
+                // Others have kinds of our names: a Service of Knative is none of these.
+                if (wrong.key().isEmpty() || wrong.error().field().endsWith("apiVersion")) {
+                    throw new CommandException(
+                            ExitCode.REFUSED, "nothing was deleted: " + wrong.error());
+                }
+            }
+            keys.addAll(text.keys());
+        }
+        if (keys.isEmpty()) {
+            throw new CommandException(
+                    ExitCode.NOT_FOUND, "these manifests name no object; see: selvedge get");
+        }
+        var change = ofObjects(keys, whole(folder));
+        var after = whole(change.over(folder));
+        for (var file : after.files().keySet()) {
+            for (var key : ManifestText.of(after, file).keys()) {
+                if (keys.contains(key)) {
+                    throw new CommandException(
+                            ExitCode.REFUSED,
+                            "nothing was deleted: the %s is declared once more, in %s; take that out first"
+                                    .formatted(key, file));
+                }
+            }
+        }
+        return change;
+    }
+
+    private static FolderSnapshot.Whole whole(FolderSnapshot folder) {
+        return switch (folder) {
+            case FolderSnapshot.Whole whole -> whole;
+            case FolderSnapshot.Unreadable(var reason) ->
+                    throw new CommandException(ExitCode.FAILED, reason);
+        };
+    }
+
+    /** Of two of one name, the first goes. */
+    private static FolderChange ofObjects(Set<String> keys, FolderSnapshot.Whole folder) {
+        var left = new TreeSet<>(keys);
+        var put = new TreeMap<String, byte[]>();
+        var removed = new TreeSet<String>();
+        for (var file : folder.files().keySet()) {
+            var text = ManifestText.of(folder, file);
+            var here = text.keys();
+            here.retainAll(left);
+            if (here.isEmpty()) {
+                continue;
+            }
+            left.removeAll(here);
+            if (text.hasNoneBut(here) && text.read().declarations().size() <= here.size()) {
+                removed.add(file);
+            } else {
+                put.put(file, without(here, text).bytes());
+            }
+        }
+        if (!left.isEmpty()) {
+            throw new CommandException(
+                    ExitCode.NOT_FOUND,
+                    "no file declares the %s; see: selvedge get".formatted(left.first()));
+        }
+        return new FolderChange(put, removed);
+    }
+
+    private static ManifestText without(Set<String> keys, ManifestText text) {
+        var lines = text.lines();
+        lines.keySet().retainAll(keys);
+        var rest = text.without(lines.values());
+        if (!rest.saysBut(keys).equals(text.saysBut(keys))) {
+            throw new CommandException(
+                    ExitCode.REFUSED,
+                    "%s shares its document with others: take it out of %s, line %d, and apply that"
+                            .formatted(
+                                    lines.firstKey(), text.file(), lines.firstEntry().getValue()));
+        }
+        return rest;
+    }
+}

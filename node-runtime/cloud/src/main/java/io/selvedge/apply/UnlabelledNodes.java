@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.apply;
+
+import io.selvedge.manifests.NodeManifest;
+import io.selvedge.model.Intent.NodeIntent;
+import io.selvedge.model.Role;
+import java.util.Collection;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/** Nodes of the cloud because no label says otherwise, as Kubernetes' own are: perhaps in error. */
+final class UnlabelledNodes {
+    private static final int NAMED_MAX = 10;
+
+    private UnlabelledNodes() {}
+
+    /** A sentence that names those which come; none where none does. */
+    static List<String> said(Collection<NodeIntent> before, Collection<NodeIntent> then) {
+        var names = names(then);
+        names.removeAll(names(before));
+        if (names.isEmpty()) {
+            return List.of();
+        }
+        var listed = String.join(", ", names.stream().limit(NAMED_MAX).toList());
+        int more = names.size() - NAMED_MAX;
+        return List.of(
+                "cloud nodes, as they have no label %s: %s%s"
+                        .formatted(
+                                NodeManifest.EDGE,
+                                listed,
+                                more > 0 ? " and %d more".formatted(more) : ""));
+    }
+
+    private static SortedSet<String> names(Collection<NodeIntent> nodes) {
+        var names = new TreeSet<String>();
+        nodes.stream()
+                .filter(node -> !node.roles().contains(Role.EDGE))
+                .filter(node -> !node.roles().contains(Role.CONNECTOR))
+                .forEach(node -> names.add(node.name()));
+        return names;
+    }
+}

@@ -1,0 +1,387 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.authority;
+
+import io.selvedge.actors.authority.EntityCores;
+import io.selvedge.actors.behavior.Entities;
+import io.selvedge.actors.behavior.IntentReconciler;
+import io.selvedge.actors.intent.Declaration;
+import io.selvedge.actors.intent.Declared;
+import io.selvedge.actors.intent.ImmutableFields;
+import io.selvedge.actors.intent.IntentResult;
+import io.selvedge.actors.intent.IntentSource;
+import io.selvedge.actors.intent.LastGood;
+import io.selvedge.actors.intent.LastGood.KeptObject;
+import io.selvedge.actors.intent.ManifestError;
+import io.selvedge.actors.intent.ReservedCidrs;
+import io.selvedge.kube.status.KubernetesStatus;
+import io.selvedge.kube.watch.ClusterVersionFile;
+import io.selvedge.kube.watch.KubernetesIntentSource;
+import io.selvedge.kube.watch.ObjectListener;
+import io.selvedge.manifests.EffectiveIntent;
+import io.selvedge.manifests.FolderIntentSource;
+import io.selvedge.manifests.FolderWatch;
+import io.selvedge.manifests.HostResolver;
+import io.selvedge.model.Intent;
+import io.selvedge.node.RecordLookup;
+import io.selvedge.replication.record.SignedRecord;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tells the entities what manifests, or a Kubernetes cluster, and the folder of registrations want:
+ * whenever these change, and every minute, so that what was lost on the way is said again, and host
+ * names are resolved anew. Before, it reads back what the fabric holds of the authority's. A thread
+ * of its own does it, and may wait as long as it likes.
+ */
+final class IntentController implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(IntentController.class);
+    private static final Duration BEAT = Duration.ofMinutes(1);
+
+    /** For so long at most all else waits for the first grants: a starved machine takes minutes. */
+    private static final Duration BEGINNING = Duration.ofMinutes(3);
+
+    /** Short, as whoever gets no answer has waited for it already, and others wait for this. */
+    private static final Duration PAUSE = Duration.ofSeconds(1);
+
+    /** So many are told: a large file may be wrong throughout. */
+    private static final int ERRORS_MAX = 100;
+
+    private final EntityCores cores;
+    private final IntentReconciler feed;
+    private final JournalLossCheck readBack;
+    private final IntentSource source;
+    private final RegistrationsFolder registrations;
+    private final Semaphore news = new Semaphore(0);
+
+    private final ChangeIds changes = new ChangeIds();
+    private final String folder;
+    private final EffectiveIntent standing;
+    private final Consumer<Told> listener;
+    private final @Nullable KubernetesStatus status;
+    private volatile @Nullable Declared declared;
+    private volatile RegistrationsFolder.@Nullable Reading keys;
+    private @Nullable FolderWatch watch;
+    private @Nullable Thread thread;
+    private final long started = System.nanoTime();
+    private ReservedCidrs others = new ReservedCidrs(LastGood.NOTHING);
+
+    /** Tells the status what was read last: once entities have had their word on it. */
+    private Runnable show = () -> {};
+
+    private volatile @Nullable Intent intent;
+    private SortedSet<String> unfulfilled = new TreeSet<>();
+    private volatile Told said = Told.NOTHING;
+    private Map<String, KeptObject> counting = Map.of();
+    private @Nullable String taken;
+    private volatile boolean begun;
+    private volatile @Nullable String coming;
+    private volatile @Nullable String done;
+    private volatile @Nullable String fulfilled;
+
+    /**
+     * How what is wanted fares.
+     *
+     * @param coming the change that the entities are being told, by {@link ChangeIds}; null before
+     * @param done the one that they were told last, all of it; null before
+     * @param wanted the {@link EffectiveIntent#id} of its manifests
+     * @param problems sentences on all that is wrong now
+     */
+    record Told(
+            @Nullable String coming,
+            @Nullable String done,
+            @Nullable String wanted,
+            List<String> problems) {
+        static final Told NOTHING = new Told(null, null, null, List.of());
+
+        Told {
+            problems = List.copyOf(problems);
+        }
+    }
+
+    private IntentController(
+            AuthorityFolders folders,
+            EntityCores cores,
+            Entities entities,
+            RecordLookup held,
+            @Nullable KubernetesStatus status,
+            ObjectListener objects,
+            Consumer<Told> listener) {
+        this.status = status;
+        this.cores = cores;
+        this.feed = new IntentReconciler(entities, cores.cluster(), new SecureRandom());
+        this.readBack = new JournalLossCheck(feed, held, cores.signer().key());
+        this.standing = new EffectiveIntent(folders.lastGood(), HostResolver.ofThisMachine());
+        var cluster = folders.cluster();
+        this.source =
+                cluster == null
+                        ? new FolderIntentSource(folders.intent())
+                        : new KubernetesIntentSource(
+                                cluster.access(),
+                                cluster.kinds(),
+                                standing.counting(),
+                                new ClusterVersionFile(folders.clusterVersion()),
+                                cluster.removalLimit(),
+                                status == null ? objects : status.and(objects));
+        this.folder =
+                cluster == null ? String.valueOf(folders.intent().getFileName()) : "kubernetes";
+        this.listener = listener;
+        this.registrations = new RegistrationsFolder(folders.registrations());
+    }
+
+    /**
+     * Starts.
+     *
+     * @param status ends with this; null where no cluster is asked
+     * @param listener told whenever that changes; must not wait
+     */
+    static IntentController start(
+            AuthorityFolders folders,
+            EntityCores cores,
+            Entities entities,
+            RecordLookup held,
+            @Nullable KubernetesStatus status,
+            ObjectListener objects,
+            Consumer<Told> listener) {
+        var feed = new IntentController(folders, cores, entities, held, status, objects, listener);
+        feed.watch =
+                feed.registrations.watch(reading -> {
+                    feed.keys = reading;
+                    feed.news.release();
+                });
+        feed.source.start(now -> {
+            feed.declared = now;
+            feed.news.release();
+        });
+        feed.thread = Thread.ofVirtual().name("folder-feed").start(feed::run);
+        return feed;
+    }
+
+    @Override
+    public void close() {
+        source.close();
+        if (status != null) {
+            status.close();
+        }
+        if (watch != null) {
+            watch.close();
+        }
+        if (thread != null) {
+            thread.interrupt();
+        }
+    }
+
+    /** Whether what is wanted is being read and told for the first time, and not for long yet. */
+    boolean isBeginning() {
+        return !begun && running() < BEGINNING.toNanos();
+    }
+
+    boolean isOnDuty() {
+        return status != null && status.isOnDuty();
+    }
+
+    @Nullable Intent intent() {
+        return intent;
+    }
+
+    /** Hears what the entities of this node publish. */
+    void published(List<SignedRecord> records) {
+        readBack.published(records);
+    }
+
+    /** Why somebody who was registered, or is to be, is no node now; empty for others. */
+    Optional<String> absent(String node) {
+        var registered = keys;
+        if (registered == null || registered.byNode().containsKey(node)) {
+            return Optional.empty();
+        }
+        if (registered.revoked().contains(node)) {
+            return Optional.of(
+                    "the keys of %s were revoked: 'selvedge invite %1$s' lets a machine join in its place"
+                            .formatted(node));
+        }
+        return declared instanceof Declared.Whole whole
+                        && whole.declarations().stream()
+                                .anyMatch(each -> each.key().equals(Declaration.key("Node", node)))
+                ? Optional.of(
+                        "%s is wanted, and no machine has joined as it yet: 'selvedge invite %1$s'"
+                                .formatted(node))
+                : Optional.empty();
+    }
+
+    private void run() {
+        var wait = Duration.ZERO;
+        var unanswered = "";
+        long late = Long.MAX_VALUE;
+        try {
+            while (true) {
+                var _ = news.tryAcquire(wait.toMillis(), TimeUnit.MILLISECONDS);
+                news.drainPermits();
+                if (running() > late) {
+                    late = Long.MAX_VALUE;
+                    feed.repeat();
+                }
+                try {
+                    boolean read = declared != null && keys != null;
+                    feed();
+                    if (read) {
+                        begun = true;
+                    }
+                    show.run();
+                    wait = BEAT;
+                    unanswered = "";
+                } catch (IntentReconciler.Unanswered
+                        | TimeoutException
+                        | ExecutionException
+                        | IOException
+                        | RuntimeException
+                        | StackOverflowError
+                        | OutOfMemoryError e) {
+                    if (!unanswered.equals(e.toString())) {
+                        unanswered = e.toString();
+                        LOG.info("the authority does not answer yet: {}", unanswered);
+                    }
+                    readBack.doubt();
+                    wait = PAUSE;
+                    late = running() + BEAT.toNanos();
+                }
+            }
+        } catch (InterruptedException closed) {
+            LOG.debug("closed");
+        }
+    }
+
+    private void feed()
+            throws IntentReconciler.Unanswered,
+                    InterruptedException,
+                    ExecutionException,
+                    TimeoutException,
+                    IOException {
+        readBack.lookForSettings();
+        var refused = readIntent();
+        if (status != null) {
+            refused.addAll(status.trouble().stream().toList());
+        }
+        var wanted = intent;
+        var registered = keys;
+        if (wanted == null || registered == null) {
+            tell(refused);
+            return;
+        }
+        if (!wanted.fabric().cluster().equals(cores.cluster())) {
+            refused.add(
+                    "the Fabric is named %s, but this authority publishes for %s; name it so again, or enrol a new fabric"
+                            .formatted(wanted.fabric().cluster(), cores.cluster()));
+            tell(refused);
+            return;
+        }
+        refused.addAll(registered.problems());
+        coming = changes.of(taken, registered.byNode());
+        // Before anybody is asked, as answers may be long in coming.
+        tell(refused, unfulfilled);
+        readBack.run();
+        unfulfilled =
+                feed.fulfil(
+                        new IntentReconciler.Wish(
+                                registered.without(wanted),
+                                registered.byNode(),
+                                registered.revoked(),
+                                others.and(LocalRoutes.read())));
+        fulfilled = taken;
+        done = coming;
+        if (status != null) {
+            status.refuses(unfulfilled);
+        }
+        tell(refused, unfulfilled);
+    }
+
+    /** Takes in the folder as it is now, and gives sentences on what does not count of it. */
+    private SortedSet<String> readIntent() throws IOException {
+        return switch (declared) {
+            case null -> new TreeSet<>();
+            case Declared.Unreadable(var reason) -> unread(reason);
+            case Declared.Whole whole ->
+                    switch (read(whole)) {
+                        case IntentResult.Loaded loaded -> {
+                            want(loaded);
+                            yield sentences(loaded.errors());
+                        }
+                        case IntentResult.Refused(var errors) -> sentences(errors);
+                        case IntentResult.Unreadable(var reason) -> unread(reason);
+                    };
+        };
+    }
+
+    private IntentResult read(Declared.Whole whole) throws IOException {
+        var founding = new ImmutableFields(cores.cluster(), readBack.fabricCidr());
+        var reading = founding.check(standing.take(folder, founding.check(whole)));
+        if (status != null) {
+            show = () -> status.wants(whole, reading);
+        }
+        return reading;
+    }
+
+    private void want(IntentResult.Loaded loaded) {
+        intent = loaded.intent();
+        others = new ReservedCidrs(loaded.good());
+        if (!loaded.good().objects().equals(counting)) {
+            counting = loaded.good().objects();
+            taken = standing.id(loaded.good());
+        }
+    }
+
+    /** What was wanted before is so also after a restart: nodes come and go without the source. */
+    private SortedSet<String> unread(String reason) {
+        if (intent == null && standing.kept(folder) instanceof IntentResult.Loaded loaded) {
+            want(loaded);
+        }
+        return new TreeSet<>(List.of(reason + "; what was wanted before stays"));
+    }
+
+    private static SortedSet<String> sentences(List<ManifestError> errors) {
+        var sentences = new TreeSet<String>();
+        errors.stream().limit(ERRORS_MAX).forEach(error -> sentences.add(error.toString()));
+        if (errors.size() > ERRORS_MAX) {
+            sentences.add(
+                    "%d more errors in manifests: mend the others to see them"
+                            .formatted(errors.size() - ERRORS_MAX));
+        }
+        return sentences;
+    }
+
+    List<String> problems() {
+        return said.problems();
+    }
+
+    private long running() {
+        return System.nanoTime() - started;
+    }
+
+    @SafeVarargs
+    private void tell(SortedSet<String>... wrong) {
+        var now = new TreeSet<String>();
+        for (var some : wrong) {
+            now.addAll(some);
+        }
+        var told = new Told(coming, done, fulfilled, List.copyOf(now));
+        if (!told.equals(said)) {
+            now.stream().filter(problem -> !said.problems().contains(problem)).forEach(LOG::warn);
+            said = told;
+            listener.accept(told);
+        }
+    }
+}

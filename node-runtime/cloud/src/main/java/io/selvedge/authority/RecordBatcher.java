@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.authority;
+
+import io.selvedge.model.Backoff;
+import io.selvedge.replication.record.SignedRecord;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+
+/**
+ * Passes on what entities publish, in its order: the first at once, and ever more together while
+ * they go on, as a node plans anew for each handful. Thread-safe; never waits.
+ */
+final class RecordBatcher {
+    private static final Backoff PAUSES =
+            Backoff.between(Duration.ofMillis(100), Duration.ofSeconds(1));
+
+    /** Fewer are a change that somebody waits for, and no reason for a longer pause. */
+    private static final int MANY = 8;
+
+    private final List<Consumer<List<SignedRecord>>> listeners = new CopyOnWriteArrayList<>();
+    private final List<SignedRecord> waiting = new ArrayList<>();
+    private boolean passing;
+
+    /** Has one more told from now on, by one thread at a time. */
+    void tell(Consumer<List<SignedRecord>> listener) {
+        listeners.add(listener);
+    }
+
+    synchronized void add(List<SignedRecord> records) {
+        waiting.addAll(records);
+        if (!passing) {
+            passing = true;
+            Thread.ofVirtual().name("publishing").start(this::pass);
+        }
+    }
+
+    private void pass() {
+        var backoff = PAUSES;
+        for (var records = take(); !records.isEmpty(); records = take()) {
+            for (var listener : listeners) {
+                listener.accept(records);
+            }
+            backoff = records.size() < MANY ? backoff.reset() : backoff.doubled();
+            LockSupport.parkNanos(backoff.pause().toNanos());
+        }
+    }
+
+    private synchronized List<SignedRecord> take() {
+        var taken = List.copyOf(waiting);
+        waiting.clear();
+        passing = !taken.isEmpty();
+        return taken;
+    }
+}

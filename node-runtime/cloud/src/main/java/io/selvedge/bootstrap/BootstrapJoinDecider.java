@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.bootstrap;
+
+import akka.actor.ActorSystem;
+import akka.management.cluster.bootstrap.ClusterBootstrapSettings;
+import akka.management.cluster.bootstrap.JoinDecider;
+import akka.management.cluster.bootstrap.JoinDecision;
+import akka.management.cluster.bootstrap.SeedNodesInformation;
+import java.util.concurrent.CompletableFuture;
+import scala.concurrent.Future;
+import scala.jdk.javaapi.FutureConverters;
+
+/** Lets a {@link ClusterSearch} decide for Akka's bootstrap, which makes this by its name. */
+public record BootstrapJoinDecider(ActorSystem system, ClusterBootstrapSettings settings)
+        implements JoinDecider {
+    @Override
+    public Future<JoinDecision> decide(SeedNodesInformation heard) {
+        var search = ContactPoints.of(system).search();
+        return FutureConverters.asScala(
+                CompletableFuture.supplyAsync(
+                        () -> search.decide(heard.getSeedNodesObservations()),
+                        task -> Thread.ofVirtual().name("bootstrap").start(task)));
+    }
+}

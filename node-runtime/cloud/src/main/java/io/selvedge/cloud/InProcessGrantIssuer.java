@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cloud;
+
+import io.selvedge.authority.AuthorityFolders;
+import io.selvedge.authority.RecordKeyFile;
+import io.selvedge.enrollment.GrantIssuer;
+import io.selvedge.model.RecordKey;
+import io.selvedge.node.RecordLookup;
+import io.selvedge.replication.record.SignedRecord;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
+
+/**
+ * The authority decides in this very process: what it publishes is awaited in the node's records.
+ * All who wait share their looks at those. Thread-safe.
+ */
+final class InProcessGrantIssuer implements GrantIssuer {
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final Duration PAUSE = Duration.ofMillis(500);
+
+    private final RecordLookup fabric;
+    private final RecordKey root;
+    private List<SignedRecord> held = List.of();
+    private long looked = System.nanoTime();
+
+    InProcessGrantIssuer(RecordLookup fabric, RecordKey root) {
+        this.root = root;
+        this.fabric = fabric;
+    }
+
+    @Override
+    public Published await(AuthorityFolders folders, Predicate<List<SignedRecord>> decided)
+            throws IOException {
+        var authority =
+                RecordKeyFile.read(folders.state().resolve(AuthorityFolders.KEY_FILE)).key();
+        long began = System.nanoTime();
+        try {
+            for (long now = began; now - began < PATIENCE.toNanos(); now = System.nanoTime()) {
+                Thread.sleep(PAUSE);
+                var records = heldAfter(now, authority);
+                if (decided.test(records)) {
+                    return new Published(records, List.of());
+                }
+            }
+            throw new TimeoutException();
+        } catch (ExecutionException | TimeoutException undecided) {
+            throw new IOException(
+                    "the authority has not decided yet: see 'selvedge status' on its node, then do the same again",
+                    undecided);
+        } catch (InterruptedException closed) {
+            Thread.currentThread().interrupt();
+            throw new IOException("the cloud node ends: do the same again", closed);
+        }
+    }
+
+    private synchronized List<SignedRecord> heldAfter(long nanos, RecordKey authority)
+            throws InterruptedException, ExecutionException, TimeoutException {
+        if (looked - nanos < 0) {
+            long now = System.nanoTime();
+            var all = new ArrayList<SignedRecord>();
+            for (var writer : List.of(root, authority)) {
+                all.addAll(
+                        fabric.of(writer)
+                                .toCompletableFuture()
+                                .get(PATIENCE.toSeconds(), TimeUnit.SECONDS));
+            }
+            held = List.copyOf(all);
+            looked = now;
+        }
+        return held;
+    }
+}

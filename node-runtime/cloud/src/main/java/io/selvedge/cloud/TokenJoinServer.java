@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cloud;
+
+import io.selvedge.enrollment.JoinListener;
+import io.selvedge.enrollment.NodeEnrolment;
+import io.selvedge.enrollment.TokenAdmission;
+import io.selvedge.enrollment.TokenSettings;
+import io.selvedge.kube.token.TokenReviews;
+import io.selvedge.membership.TlsContexts;
+import io.selvedge.membership.TlsStores;
+import io.selvedge.model.Intent;
+import io.selvedge.node.NodeAuthority;
+import io.selvedge.node.settings.NodeSettings;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers machines that want to join until it is interrupted; a port that is taken is tried again.
+ */
+record TokenJoinServer(
+        TokenSettings settings,
+        NodeSettings node,
+        NodeAuthority.Host host,
+        Supplier<@Nullable Intent> wanted)
+        implements Runnable {
+    private static final String PART = "tokens";
+    private static final Duration AGAIN = Duration.ofSeconds(2);
+
+    @Override
+    public void run() {
+        try (var reviews = new TokenReviews(settings, host.identity().subject().cluster())) {
+            while (true) {
+                answer(new TokenAdmission(reviews, reviews, wanted));
+                Thread.sleep(AGAIN);
+            }
+        } catch (InterruptedException closed) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Returns when it cannot. */
+    private void answer(TokenAdmission admission) throws InterruptedException {
+        var enrolment = enrolment(settings, host);
+        try (var listener =
+                JoinListener.open(
+                        new InetSocketAddress(settings.port()),
+                        TlsContexts.of(TlsStores.in(node.enrolment())),
+                        enrolment,
+                        admission,
+                        InstantSource.system())) {
+            if (listener == null) {
+                throw new IOException(
+                        "'selvedge invite' has the port; end it, and its invitations stand");
+            }
+            host.faults().clear(PART);
+            Thread.sleep(Long.MAX_VALUE);
+        } catch (IOException failed) {
+            host.faults().say(PART, "no edge can join by its token: " + failed.getMessage());
+        }
+    }
+
+    static NodeEnrolment enrolment(TokenSettings settings, NodeAuthority.Host host) {
+        var authority = settings.authority();
+        return new NodeEnrolment(
+                authority,
+                authority.folder(),
+                new InProcessGrantIssuer(host.held(), host.identity().root()));
+    }
+}

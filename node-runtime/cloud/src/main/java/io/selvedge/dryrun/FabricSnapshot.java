@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.dryrun;
+
+import io.selvedge.actors.allocation.NodeKeys;
+import io.selvedge.model.AuthorityConstraints;
+import io.selvedge.model.Header;
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.Payload.TrustBundle;
+import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordType;
+import io.selvedge.model.Scope;
+import io.selvedge.model.Slot;
+import io.selvedge.model.Subject;
+import io.selvedge.model.Version;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.record.SignedRecord;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * A fabric as it is before a change.
+ *
+ * @param root under whose word records are believed
+ * @param authority the public key of the authority
+ * @param held verified records, best those of a cloud node; where some are missing, what they gave
+ *     is given anew
+ * @param keys that nodes are registered with, by name
+ */
+public record FabricSnapshot(
+        String cluster,
+        RecordKey root,
+        RecordKey authority,
+        List<SignedRecord> held,
+        SortedMap<String, NodeKeys> keys) {
+    public FabricSnapshot {
+        held = newest(held);
+        keys = Collections.unmodifiableSortedMap(new TreeMap<>(keys));
+    }
+
+    private static List<SignedRecord> newest(List<SignedRecord> held) {
+        var newest = new TreeMap<Slot, SignedRecord>();
+        held.forEach(record ->
+                newest.merge(
+                        record.slot(),
+                        record,
+                        (one, other) ->
+                                one.version().compareTo(other.version()) >= 0 ? one : other));
+        return List.copyOf(newest.values());
+    }
+
+    /** Whether the authority published the fabric's settings already. */
+    boolean isBorn() {
+        return held.stream()
+                .filter(this::isOfAuthority)
+                .anyMatch(record -> record.header().type().equals(RecordType.FABRIC_SETTINGS));
+    }
+
+    /** The names of the nodes that were ever granted anything. */
+    SortedSet<String> granted() {
+        var names = new TreeSet<String>();
+        held.stream()
+                .flatMap(record -> record.statement().stream())
+                .forEach(said -> {
+                    if (said.payload() instanceof NodeGrant grant) {
+                        names.add(grant.name());
+                    }
+                });
+        return names;
+    }
+
+    /** What others say than the authority: the root, and nodes of themselves. */
+    List<DecodedRecord> saidByOthers() {
+        var said = new ArrayList<DecodedRecord>();
+        held.stream()
+                .filter(record -> !isOfAuthority(record))
+                .forEach(record -> record.statement().ifPresent(said::add));
+        if (said.stream().noneMatch(one -> one.payload() instanceof TrustBundle)) {
+            said.add(trust());
+        }
+        return said;
+    }
+
+    private DecodedRecord trust() {
+        var trusted = new TrustBundle.Authority(authority, new AuthorityConstraints.Everything());
+        return new DecodedRecord(
+                new Header(
+                        RecordType.TRUST_BUNDLE,
+                        new Subject(cluster, "trust"),
+                        root,
+                        new Scope.Fabric(),
+                        new Version(1, 1)),
+                new TrustBundle(List.of(trusted)));
+    }
+
+    private boolean isOfAuthority(SignedRecord record) {
+        return record.header().writer().equals(authority);
+    }
+}

@@ -1,0 +1,273 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.enrollment;
+
+import io.selvedge.authority.AuthorityFolders;
+import io.selvedge.authority.AuthorityRebuilder;
+import io.selvedge.authority.OfflineRoot;
+import io.selvedge.authority.RecordKeyFile;
+import io.selvedge.authority.RegisteredNode;
+import io.selvedge.authority.RegistrationsFolder;
+import io.selvedge.disk.AtomicFile;
+import io.selvedge.disk.SecretFolder;
+import io.selvedge.file.BoundedFile;
+import io.selvedge.file.SecretFile;
+import io.selvedge.join.NodeFolder;
+import io.selvedge.manifests.EffectiveIntent;
+import io.selvedge.manifests.HostResolver;
+import io.selvedge.model.AuthorityConstraints;
+import io.selvedge.model.Bytes;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.Payload.TrustBundle.Authority;
+import io.selvedge.model.RecordKey;
+import io.selvedge.node.store.RecordBundleFile;
+import io.selvedge.pki.CertificateAuthority;
+import io.selvedge.pki.Certificates;
+import io.selvedge.pki.IkeKeys;
+import io.selvedge.pki.RecordKeys;
+import io.selvedge.replication.record.RecordSigner;
+import io.selvedge.replication.record.Sha256;
+import io.selvedge.replication.record.SignedRecord;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.security.cert.CertificateParsingException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeSet;
+
+/**
+ * The folder of an authority: its record key, the CA of the nodes' certificates, the root's word
+ * that it is to be believed, the registrations of nodes, and its journal where that is a file. The
+ * cloud node that publishes has it as {@code intent.state}.
+ */
+public record AuthorityFolder(Path folder) {
+    private static final String CA_KEY = AuthorityFolders.CA_KEY;
+    private static final String CA_CERTIFICATE = AuthorityFolders.CA_CERTIFICATE;
+    private static final String ROOT = "root.pub";
+
+    /** The kind of a certificate's name that is an address (RFC 5280, 4.2.1.6). */
+    private static final Integer ADDRESS = 7;
+
+    private static final String NOT_MADE = "name the folder that 'enrol authority' made";
+
+    /**
+     * That of a node's settings; an {@link IllegalArgumentException} when it could enrol nobody.
+     */
+    public static AuthorityFolder of(AuthorityFolders folders) {
+        var authority = new AuthorityFolder(folders.state());
+        if (!authority.registrations().equals(folders.registrations())) {
+            throw new IllegalArgumentException(
+                    "selvedge.node.intent.registrations is %s, and nodes are registered in %s: set it to that"
+                            .formatted(folders.registrations(), authority.registrations()));
+        }
+        return authority;
+    }
+
+    /** Makes the first authority of a fabric, and has the root name it. */
+    public static AuthorityFolder make(
+            Path folder, RecordSigner root, String fabric, SecureRandom random) throws IOException {
+        var made = SecretFolder.begin(folder);
+        var keys = RecordKeys.generate(random);
+        var issuer = CertificateAuthority.create(fabric, Instant.now(), random);
+        made.put(AuthorityFolders.KEY_FILE, keys.toPem());
+        made.put(CA_KEY, issuer.keyPem());
+        made.put(CA_CERTIFICATE, issuer.certificatePem());
+        made.put(ROOT, root.key().hex() + "\n");
+        var trusted = new Authority(keys.recordKey(), new AuthorityConstraints.Everything());
+        RecordBundleFile.write(
+                made.half().resolve(AuthorityFolders.TRUST_FILE),
+                List.of(new OfflineRoot(root, fabric).trust(1, List.of(trusted))));
+        made.finish();
+        return new AuthorityFolder(folder);
+    }
+
+    /**
+     * Makes a lost folder whole again, so that it can enrol nodes: the root's word and the keys of
+     * nodes are what nodes hold. Leaves alone what is there. Gives sentences on what is not as it
+     * was.
+     */
+    public List<String> complete(AuthorityRebuilder lost, SecureRandom random) throws IOException {
+        var place = lost.place();
+        if (Files.notExists(folder.resolve(ROOT))) {
+            AtomicFile.writeSecret(folder.resolve(ROOT), place.root().hex() + "\n");
+        }
+        if (Files.notExists(folder.resolve(AuthorityFolders.TRUST_FILE))) {
+            RecordBundleFile.write(
+                    folder.resolve(AuthorityFolders.TRUST_FILE), List.of(lost.trust()));
+        }
+        var folders = place.folders();
+        var registrations =
+                new RegistrationsFolder(
+                        folders == null ? registrations() : folders.registrations());
+        Files.createDirectories(registrations.folder());
+        var registered = lost.registered();
+        var revoked = lost.revoked();
+        var names = new TreeSet<>(registered.keySet());
+        names.addAll(revoked.keySet());
+        for (var name : names) {
+            if (!registrations.has(name)) {
+                var former = revoked.getOrDefault(name, new TreeSet<>());
+                registrations.put(name, new RegisteredNode(registered.get(name), former));
+            }
+        }
+        if (Files.exists(folder.resolve(CA_KEY))) {
+            return List.of();
+        }
+        var issuer = CertificateAuthority.create(place.cluster(), Instant.now(), random);
+        AtomicFile.writeSecret(folder.resolve(CA_CERTIFICATE), issuer.certificatePem());
+        AtomicFile.writeSecret(folder.resolve(CA_KEY), issuer.keyPem());
+        return List.of(
+                "the CA of the nodes' certificates was lost, so there is a new one, and nodes that join from now on can not be asked by those of before: put your copies of %s and %s in %s before you start, see docs/authority-backup.md"
+                        .formatted(CA_KEY, CA_CERTIFICATE, folder));
+    }
+
+    /** With the manifests that say what the authority is to want. */
+    public AuthorityFolders with(Path manifests) {
+        return new AuthorityFolders(manifests, registrations(), folder);
+    }
+
+    /** What this authority makes of manifests. */
+    EffectiveIntent standing() {
+        return new EffectiveIntent(with(folder).lastGood(), HostResolver.ofThisMachine());
+    }
+
+    /** Where the public keys of nodes are registered. */
+    public Path registrations() {
+        return folder.resolve("registrations");
+    }
+
+    /** Where it keeps whom it invited. */
+    public InvitationsFolder invitations() {
+        return new InvitationsFolder(folder.resolve("invitations"));
+    }
+
+    /** The right to change who is registered; waits some seconds for who has it. */
+    AuthorityLock take() throws IOException {
+        return AuthorityLock.take(folder);
+    }
+
+    /** The name of the fabric that it publishes for. */
+    public String fabric() throws IOException {
+        return trust().header().subject().cluster();
+    }
+
+    /** The private key as every cloud node needs it. */
+    String keyPem() throws IOException {
+        return secret(AuthorityFolders.KEY_FILE);
+    }
+
+    RecordSigner signer() throws IOException {
+        return RecordKeyFile.read(folder.resolve(AuthorityFolders.KEY_FILE), NOT_MADE);
+    }
+
+    CertificateAuthority issuer() throws IOException {
+        try {
+            var next = new CaRollover(this).unsettled();
+            return next != null
+                    ? next
+                    : CertificateAuthority.fromPem(secret(CA_KEY), text(CA_CERTIFICATE));
+        } catch (IllegalArgumentException damaged) {
+            throw new IOException(
+                    "%s: %s; bring %s and %s back from your copy"
+                            .formatted(folder, damaged.getMessage(), CA_KEY, CA_CERTIFICATE),
+                    damaged);
+        }
+    }
+
+    /**
+     * The certificate of a node's IKE key for its fabric address: the one that it was given before,
+     * so that who asks again gets the same, or a new one.
+     */
+    X509Certificate certificate(NodeGrant grant) throws IOException {
+        var kept = certificateOf(grant.name()).orElse(null);
+        if (kept != null
+                && Certificates.isOf(kept, issuer().certificate())
+                && IkeKeys.ikeKey(kept.getPublicKey()).equals(grant.ikeKey())
+                && isFor(kept, grant.fabricAddress())) {
+            return kept;
+        }
+        var certificate =
+                issue(grant, new CertificateAuthority.Validity(Instant.now(), Certificates.NEVER));
+        keep(grant.name(), certificate);
+        return certificate;
+    }
+
+    X509Certificate issue(NodeGrant grant, CertificateAuthority.Validity validity)
+            throws IOException {
+        var holder = new CertificateAuthority.Holder(fabric(), grant.name(), grant.fabricAddress());
+        return issuer().issue(holder, grant.ikeKey(), validity, new SecureRandom());
+    }
+
+    /** As the one that a node has. */
+    void keep(String node, X509Certificate certificate) throws IOException {
+        AtomicFile.write(certificateFile(node), Certificates.toPem(certificate));
+    }
+
+    /** Has a node that is on this machine go by this CA, and not by one that was lost. */
+    public void certify(Path enrolment, NodeGrant grant) throws IOException {
+        if (new CaRollover(this).step() != CaRollover.Step.NONE) {
+            throw new IOException(
+                    "a rollover is under way, and gives this node its certificate: see 'selvedge authority rollover'");
+        }
+        NodeFolder.certify(enrolment, certificate(grant), issuer().certificate());
+    }
+
+    /** The last certificate that a node was given. */
+    Optional<X509Certificate> certificateOf(String node) throws IOException {
+        var file = certificateFile(node);
+        return Files.exists(file)
+                ? Optional.of(Certificates.fromPem(BoundedFile.text(file, SecretFile.KEY_MAX)))
+                : Optional.empty();
+    }
+
+    private Path certificateFile(String node) {
+        return folder.resolve("certificates").resolve(node + ".crt");
+    }
+
+    private static boolean isFor(X509Certificate certificate, IpAddress address) {
+        try {
+            return certificate.getSubjectAlternativeNames().stream()
+                    .anyMatch(name ->
+                            name.get(1) instanceof String text
+                                    && Objects.equals(name.get(0), ADDRESS)
+                                    && IpAddress.parse(text).equals(address));
+        } catch (CertificateParsingException damaged) {
+            return false;
+        }
+    }
+
+    Bytes caFingerprint() throws IOException {
+        return Sha256.of(Certificates.der(issuer().certificate()));
+    }
+
+    RecordKey root() throws IOException {
+        return RecordKey.ofHex(text(ROOT).strip());
+    }
+
+    /** What the root says of authorities, as far as this folder knows. */
+    SignedRecord trust() throws IOException {
+        return RecordBundleFile.read(file(AuthorityFolders.TRUST_FILE)).getFirst();
+    }
+
+    private String secret(String name) throws IOException {
+        return SecretFile.text(file(name), SecretFile.KEY_MAX);
+    }
+
+    private String text(String name) throws IOException {
+        return BoundedFile.text(file(name), SecretFile.KEY_MAX);
+    }
+
+    private Path file(String name) throws IOException {
+        var file = folder.resolve(name);
+        if (!Files.isRegularFile(file)) {
+            throw new IOException("%s is missing: %s".formatted(file, NOT_MADE));
+        }
+        return file;
+    }
+}

@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.enrollment;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsParameters;
+import com.sun.net.httpserver.HttpsServer;
+import io.selvedge.disk.FolderLock;
+import io.selvedge.join.JoinClient;
+import io.selvedge.join.JoinRefused;
+import io.selvedge.join.JoinRequest;
+import io.selvedge.membership.TlsContexts;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers machines that were invited, or have a token, over HTTPS on a port of its own. No log
+ * hears what they say, as there are secrets in it; why one was refused is kept.
+ */
+public final class JoinListener implements AutoCloseable {
+    private static final int OK = 200;
+    private static final int WRONG = 400;
+    private static final int REFUSED = 403;
+    private static final int NOT_FOUND = 404;
+    private static final int TOO_MANY = 429;
+    private static final int UNAVAILABLE = 503;
+
+    /** More than this, at once, nobody invites. */
+    private static final int CONNECTIONS_MAX = 256;
+
+    /** For a request to arrive; short, as one that dawdles holds a connection. */
+    private static final Duration REQUEST = Duration.ofSeconds(20);
+
+    private final FolderLock right;
+    private final HttpsServer server;
+    private final ExecutorService threads;
+    private final Registrar registrar;
+    private final TokenAdmission tokens;
+    private final RefusalLog refusals;
+    private final AuthFailureLimiter guesses = new AuthFailureLimiter();
+    private final InstantSource clock;
+
+    private JoinListener(
+            FolderLock right,
+            HttpsServer server,
+            NodeEnrolment enrolment,
+            TokenAdmission tokens,
+            InstantSource clock) {
+        this.right = right;
+        this.server = server;
+        this.threads = Executors.newVirtualThreadPerTaskExecutor();
+        this.registrar = new Registrar(enrolment, clock);
+        this.tokens = tokens;
+        this.refusals = new RefusalLog(enrolment.authority());
+        this.clock = clock;
+    }
+
+    /**
+     * Begins to answer; null while another process does.
+     *
+     * @param tls with the certificate whose key invitations name
+     */
+    public static @Nullable JoinListener open(
+            InetSocketAddress address,
+            SSLContext tls,
+            NodeEnrolment enrolment,
+            TokenAdmission tokens,
+            InstantSource clock)
+            throws IOException {
+        // Read once by the JDK's server, when the first of a process is made.
+        System.setProperty("jdk.httpserver.maxConnections", String.valueOf(CONNECTIONS_MAX));
+        System.setProperty("sun.net.httpserver.maxReqTime", String.valueOf(REQUEST.toSeconds()));
+        var right = enrolment.authority().invitations().take();
+        if (right == null) {
+            return null;
+        }
+        try {
+            var server = HttpsServer.create(address, 0);
+            server.setHttpsConfigurator(
+                    new HttpsConfigurator(tls) {
+                        @Override
+                        public void configure(HttpsParameters parameters) {
+                            parameters.setSSLParameters(TlsContexts.newestAlone());
+                        }
+                    });
+            var listener = new JoinListener(right, server, enrolment, tokens, clock);
+            server.setExecutor(listener.threads);
+            server.createContext("/", listener::answer);
+            server.start();
+            return listener;
+        } catch (IOException taken) {
+            right.close();
+            throw new IOException(
+                    "cannot listen on port %d (%s): name another"
+                            .formatted(address.getPort(), taken.getMessage()),
+                    taken);
+        }
+    }
+
+    public int port() {
+        return server.getAddress().getPort();
+    }
+
+    @Override
+    public void close() throws IOException {
+        server.stop(1);
+        threads.shutdownNow();
+        right.close();
+    }
+
+    private record Reply(int status, String text) {}
+
+    private void answer(HttpExchange exchange) throws IOException {
+        try (exchange) {
+            var reply = reply(exchange);
+            byte[] body = reply.text().getBytes(StandardCharsets.UTF_8);
+            exchange.getResponseHeaders().set("Content-Type", "text/plain; charset=utf-8");
+            exchange.sendResponseHeaders(reply.status(), body.length);
+            exchange.getResponseBody().write(body);
+        }
+    }
+
+    private Reply reply(HttpExchange exchange) throws IOException {
+        var from = exchange.getRemoteAddress().getAddress();
+        if (guesses.areTooMany(from, clock.instant())) {
+            return new Reply(TOO_MANY, "too many wrong requests from here: wait a minute");
+        }
+        byte[] body = exchange.getRequestBody().readNBytes(JoinRequest.SIZE_MAX + 1);
+        try {
+            if (body.length > JoinRequest.SIZE_MAX) {
+                throw new IllegalArgumentException("it is too long");
+            }
+            var request = JoinRequest.parse(new String(body, StandardCharsets.UTF_8));
+            return reply(exchange, request, from);
+        } catch (IllegalArgumentException wrong) {
+            guesses.add(from, clock.instant());
+            return new Reply(WRONG, "this is no request to join: " + wrong.getMessage());
+
+        } catch (IOException mayPass) {
+            return new Reply(UNAVAILABLE, String.valueOf(mayPass.getMessage()));
+        }
+    }
+
+    private Reply reply(HttpExchange exchange, JoinRequest request, InetAddress from)
+            throws IOException {
+        try {
+            registrar.requireCa(exchange.getRequestHeaders().getFirst(JoinClient.CA));
+            return switch (exchange.getRequestURI().getPath()) {
+                case JoinClient.JOIN -> new Reply(OK, registrar.admit(request).text());
+                case JoinClient.BY_TOKEN ->
+                        new Reply(OK, registrar.admit(request, tokens.of(request)).text());
+                case JoinClient.JOINED -> {
+                    registrar.close(request);
+                    yield new Reply(OK, "");
+                }
+                default -> new Reply(NOT_FOUND, "nothing is here");
+            };
+        } catch (JoinRefused refused) {
+            var reason = String.valueOf(refused.getMessage());
+            guesses.add(from, clock.instant());
+            refusals.add(clock.instant(), from, request.node(), reason);
+            return new Reply(REFUSED, reason);
+        }
+    }
+}

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.enrollment;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Who was not let in, and why: {@code refused.log} in the authority's folder, and the megabyte
+ * before it. Thread-safe.
+ */
+final class RefusalLog {
+    private static final Logger LOG = LoggerFactory.getLogger(RefusalLog.class);
+    private static final long SIZE_MAX = 1024 * 1024;
+
+    private final Path file;
+
+    RefusalLog(AuthorityFolder authority) {
+        this.file = authority.folder().resolve("refused.log");
+    }
+
+    /** A full disk lets nobody in, either. */
+    synchronized void add(Instant at, InetAddress from, String node, String reason) {
+        var line =
+                "%s %s as %s: %.500s"
+                        .formatted(
+                                at.truncatedTo(ChronoUnit.SECONDS),
+                                from.getHostAddress(),
+                                node,
+                                reason)
+                        .replaceAll("[^ -~]", "?");
+        try {
+            if (Files.exists(file) && Files.size(file) > SIZE_MAX) {
+                Files.move(
+                        file,
+                        file.resolveSibling("refused.log.1"),
+                        StandardCopyOption.REPLACE_EXISTING);
+            }
+            Files.writeString(
+                    file, line + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+        } catch (IOException failed) {
+            LOG.warn("cannot write {}; refused: {}", file, line);
+        }
+    }
+}

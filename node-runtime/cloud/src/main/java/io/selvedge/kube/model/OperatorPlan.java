@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kube.model;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.selvedge.manifests.NodeManifest;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork.Cni;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * What the operator does about a cluster as it is now.
+ *
+ * @param waits whether more is to be done that no change of an object will tell of
+ */
+public record OperatorPlan(List<ApiWrite> writes, boolean waits) {
+
+    /** Calico's own size of a block, in bits of an address. */
+    private static final int BLOCK_BITS = 6;
+
+    public OperatorPlan {
+        writes = List.copyOf(writes);
+    }
+
+    public static OperatorPlan of(
+            ClusterFacts facts,
+            JoinConfig welcome,
+            LiveObjects live,
+            Function<String, AgentRollingUpdate.Word> word) {
+        var writes = new ArrayList<ApiWrite>();
+        for (var node : facts.nodes().values()) {
+            if (!node.pooled().isEmpty()) {
+                writes.add(
+                        new ApiWrite.AnnotateNode(
+                                node.name(),
+                                node.uid(),
+                                NodeManifest.SUBNETS,
+                                node.pooled().stream()
+                                        .map(Cidr::toString)
+                                        .collect(Collectors.joining(","))));
+            }
+        }
+        if (facts.cni() == Cni.CALICO) {
+            writes.addAll(ObjectDiff.between(ManagedKind.IP_POOL, live, pools(facts)));
+        }
+        if (facts.workloads() == null) {
+            return new OperatorPlan(writes, false);
+        }
+        var pods = new WorkloadReconciler(facts, facts.workloads(), welcome, live).round(word);
+        writes.addAll(pods.writes());
+        return new OperatorPlan(writes, pods.waits());
+    }
+
+    /**
+     * Calico gives nothing out of them, and does not masquerade what goes there (N13). Named as
+     * FabEdge's.
+     */
+    private static List<ObjectNode> pools(ClusterFacts facts) {
+        var own = facts.fabric();
+        var byCidr = new TreeMap<Cidr, String>();
+        own.podPools().forEach(pool -> byCidr.put(pool.cidr(), own.cluster()));
+        facts.clusters()
+                .forEach((cluster, cidrs) ->
+                        cidrs.stream()
+                                .filter(cidr ->
+                                        Stream.of(
+                                                        own.clusterCidrs(),
+                                                        own.serviceCidrs(),
+                                                        byCidr.keySet())
+                                                .flatMap(Set::stream)
+                                                .noneMatch(cidr::overlaps))
+                                .forEach(cidr -> byCidr.put(cidr, cluster)));
+        var pools = new ArrayList<ObjectNode>();
+        byCidr.forEach((cidr, cluster) -> {
+            var pool =
+                    facts.owned(
+                            ManagedKind.IP_POOL.named(
+                                    cluster + "-" + cidr.toString().replaceAll("[.:/]", "-")));
+            pool.withObject("/metadata/labels").put("fabedge.io/cluster", cluster);
+            pool.putObject("spec")
+                    .put("cidr", cidr.toString())
+                    .put("disabled", true)
+                    .put("blockSize", Math.max(cidr.length(), cidr.base().bits() - BLOCK_BITS))
+                    .put("ipipMode", "Never")
+                    .put("vxlanMode", "Never");
+            pools.add(pool);
+        });
+        return pools;
+    }
+}

@@ -1,0 +1,247 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kube.model;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.selvedge.kube.model.AgentPod.Phase;
+import io.selvedge.kube.model.ClusterFacts.NodeFacts;
+import io.selvedge.model.CloudNetwork.Cni;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** One round's look at DaemonSets, pods, and what these join by. */
+final class WorkloadReconciler {
+
+    /**
+     * The ConfigMap in which the operator says how things stand, to people and to its successor.
+     */
+    private static final String STATE = "operator";
+
+    /** The Secret of which a connector begins a fabric. */
+    private static final String AUTHORITY = "authority";
+
+    private static final int NOTES_MAX = 20;
+
+    /** So many are made in a round, which holds them all. */
+    private static final int NEW_PODS_MAX = 100;
+
+    private final ClusterFacts facts;
+    private final ClusterFacts.Workloads workloads;
+    private final JoinConfig welcome;
+    private final LiveObjects live;
+
+    /** Helm's DaemonSet, of which the operator replaces pods and writes no field. */
+    private final JsonNode cloud;
+
+    /** By component, of the DaemonSets that are wanted. */
+    private final SortedMap<String, ObjectNode> templates = new TreeMap<>();
+
+    WorkloadReconciler(
+            ClusterFacts facts,
+            ClusterFacts.Workloads workloads,
+            JoinConfig welcome,
+            LiveObjects live) {
+        this.facts = facts;
+        this.workloads = workloads;
+        this.welcome = welcome;
+        this.live = live;
+        this.cloud = live.get(ManagedKind.DAEMON_SET, PodTemplates.CLOUD);
+        if (facts.cni() != Cni.SELVEDGE) {
+            want(PodTemplates.CLOUD_AGENT);
+        }
+        if (!workloads.bare()) {
+            want(PodTemplates.EDGE);
+        }
+    }
+
+    private void want(String component) {
+        templates.put(component, PodTemplates.withToken(component, workloads, welcome));
+    }
+
+    OperatorPlan round(Function<String, AgentRollingUpdate.Word> word) {
+        var sets = ObjectDiff.between(ManagedKind.DAEMON_SET, live, daemonSets());
+        var writes = new ArrayList<>(ObjectDiff.between(ManagedKind.SECRET, live, invitations()));
+        var handed = live.get(ManagedKind.SECRET, AUTHORITY);
+        if (isOwn(handed)) {
+            writes.add(
+                    new ApiWrite.Delete(
+                            ManagedKind.SECRET, AUTHORITY, handed.at("/metadata/uid").asText()));
+        }
+        var state = live.get(ManagedKind.CONFIG_MAP, STATE).path("data");
+        var turn =
+                new AgentRollingUpdate.Turn(
+                        state.path("node").asText(), state.path("pod").asText());
+        // A pod that is deleted before would come again as it was.
+        boolean settled =
+                sets.isEmpty()
+                        && isOfOneRelease()
+                        && live.of(ManagedKind.DAEMON_SET).values().stream()
+                                .allMatch(WorkloadReconciler::isHeeded);
+        var hashes = new HashMap<AgentPod, String>();
+        var move =
+                settled
+                        ? new AgentRollingUpdate(
+                                        facts.nodes(),
+                                        live.pods().stream().filter(this::isKept).toList(),
+                                        pod -> hashes.computeIfAbsent(pod, this::hashFor),
+                                        word)
+                                .after(turn)
+                        : new AgentRollingUpdate.Move(
+                                turn,
+                                List.of(),
+                                isOfOneRelease()
+                                        ? "Kubernetes has yet to take note of the DaemonSets"
+                                        : "the Fabric names another image than the chart: change images by 'helm upgrade'",
+                                true);
+        writes.addAll(ObjectDiff.between(ManagedKind.CONFIG_MAP, live, configMaps(move)));
+        writes.addAll(sets);
+        writes.addAll(move.deletions());
+        live.pods().stream().filter(this::isLeftOver).forEach(pod -> writes.add(pod.deletion()));
+        if (settled) {
+            writes.addAll(missingPods());
+        }
+        return new OperatorPlan(writes, move.waits());
+    }
+
+    /**
+     * Whether a Secret is of this fabric's authority, which the connector has: so it is not needed.
+     */
+    private boolean isOwn(JsonNode secret) {
+        var root = Base64.getDecoder().decode(secret.path("data").path("root.pub").asText());
+        return new String(root, StandardCharsets.UTF_8).strip().equals(welcome.root());
+    }
+
+    /** Helm changes its DaemonSet before the Fabric, and connectors are to come last. */
+    private boolean isOfOneRelease() {
+        var agents = cloud.at("/metadata/annotations").path("selvedge.io/agents");
+        return agents.isMissingNode() || agents.asText().equals(workloads.image());
+    }
+
+    private static boolean isHeeded(JsonNode set) {
+        return !ObjectDiff.isGoing(set)
+                && set.at("/status/observedGeneration").asLong()
+                        >= set.at("/metadata/generation").asLong();
+    }
+
+    private List<ObjectNode> daemonSets() {
+        var sets = new ArrayList<ObjectNode>();
+        templates.forEach((component, template) -> {
+            var nodes =
+                    facts.nodes().values().stream()
+                            .filter(node -> node.edge() == component.equals(PodTemplates.EDGE))
+                            .toList();
+            sets.add(facts.owned(PodTemplates.daemonSet(component, template, nodes)));
+        });
+        return sets;
+    }
+
+    private List<ObjectNode> invitations() {
+        var secrets = new ArrayList<ObjectNode>();
+        for (var node : facts.bareEdges()) {
+            var invitation = welcome.invitations().get(node.name());
+            if (invitation != null) {
+                var secret = ManagedKind.SECRET.named(PodTemplates.invitationOf(node));
+                secret.putObject("data")
+                        .put(
+                                PodTemplates.INVITATION,
+                                Base64.getEncoder()
+                                        .encodeToString(
+                                                invitation.getBytes(StandardCharsets.UTF_8)));
+                secrets.add(PodTemplates.ownedBy(secret, "v1", "Node", node.name(), node.uid()));
+            }
+        }
+        return secrets;
+    }
+
+    private List<ObjectNode> configMaps(AgentRollingUpdate.Move move) {
+        var maps = new ArrayList<ObjectNode>();
+        var notes = new ArrayList<String>();
+        if (welcome.entrance().isEmpty()) {
+            notes.add(
+                    "no agent can join by itself: the cloud node that reads the intent needs selvedge.node.authority.tokens.accepted = on, and a public address");
+        } else {
+            maps.add(facts.owned(ManagedKind.CONFIG_MAP.named(PodTemplates.ENTRANCE)));
+            maps.getLast().putObject("data").put(PodTemplates.ENTRANCE, welcome.entrance());
+        }
+        var handed = live.get(ManagedKind.SECRET, AUTHORITY);
+        if (!handed.isMissingNode() && !isOwn(handed)) {
+            notes.add(
+                    "the Secret 'authority' is not used, for the connector has another authority from before: delete it; to begin anew, uninstall with uninstall.authority=true");
+        }
+        notes.addAll(AgentArguments.ignored("all edges", workloads.arguments()));
+        facts.nodes().values().stream()
+                .flatMap(node -> AgentArguments.ignored(node.name(), node.arguments()).stream())
+                .limit(NOTES_MAX)
+                .forEach(notes::add);
+        maps.add(facts.owned(ManagedKind.CONFIG_MAP.named(STATE)));
+        maps.getLast()
+                .putObject("data")
+                .put("state", move.says())
+                .put(
+                        "observed",
+                        workloads.generation() + "/" + cloud.at("/metadata/generation").asLong())
+                .put("node", move.turn().node())
+                .put("pod", move.turn().pod())
+                .put("notes", String.join("\n", notes));
+        return maps;
+    }
+
+    /** Also one that is still ending is one too many. */
+    private List<ApiWrite> missingPods() {
+        var taken = live.pods().stream().map(AgentPod::node).collect(Collectors.toSet());
+        return facts.bareEdges().stream()
+                .filter(node -> !taken.contains(node.name()))
+                .limit(NEW_PODS_MAX)
+                .<ApiWrite>map(node ->
+                        new ApiWrite.CreatePod(
+                                facts.owned(PodTemplates.pod(node, templateOf(node)))))
+                .toList();
+    }
+
+    /** Of a node that counts, and with a successor if it is deleted. */
+    private boolean isKept(AgentPod pod) {
+        var node = facts.nodes().get(pod.node());
+        return node != null
+                && !isLeftOver(pod)
+                && (pod.component().equals(PodTemplates.EDGE)
+                        ? node.edge()
+                        : !node.edge()
+                                && (pod.isOfCloud()
+                                        ? !cloud.isMissingNode() && !ObjectDiff.isGoing(cloud)
+                                        : templates.containsKey(pod.component())));
+    }
+
+    /** What a DaemonSet would delete, if it had one. */
+    private boolean isLeftOver(AgentPod pod) {
+        var node = facts.nodes().get(pod.node());
+        return node != null
+                && pod.loose()
+                && pod.component().equals(PodTemplates.EDGE)
+                && pod.phase() != Phase.DELETED
+                && (!node.edge() || pod.phase() == Phase.ENDED);
+    }
+
+    private String hashFor(AgentPod pod) {
+        if (pod.isOfCloud()) {
+            return ObjectDiff.hashOf(cloud.at("/spec/template"));
+        }
+        var template = templates.get(pod.component());
+        return ObjectDiff.hashOf(
+                template != null
+                        ? template
+                        : templateOf(Objects.requireNonNull(facts.nodes().get(pod.node()))));
+    }
+
+    private ObjectNode templateOf(NodeFacts edge) {
+        return PodTemplates.ofBareEdge(edge, workloads, welcome);
+    }
+}

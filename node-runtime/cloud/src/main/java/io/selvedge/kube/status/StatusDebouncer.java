@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kube.status;
+
+import io.selvedge.kube.status.ObservedObject.Stated;
+import io.selvedge.kube.status.StatusCondition.Truth;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Function;
+
+/**
+ * Decides when what is found is written. Good news are at once, and bad ones when they last:
+ * tunnels fall and rise again, and nodes are silent while a cloud node restarts. An object whose
+ * status never rests is written ever so often. Owned by one thread.
+ */
+final class StatusDebouncer {
+    private static final Duration FALSE_LASTS = Duration.ofSeconds(20);
+    private static final Duration UNKNOWN_LASTS = Duration.ofMinutes(2);
+
+    /** So many changes of an object are written as they come, and then one in a while. */
+    private static final int AT_ONCE = 4;
+
+    private static final Duration WHILE = Duration.ofMinutes(5);
+
+    /** Before a change of what is accepted: somebody made it, and waits to read what to do. */
+    private static final Duration MOMENT = Duration.ofSeconds(10);
+
+    private final Map<String, Pace> paces = new HashMap<>();
+
+    /**
+     * What is to be written.
+     *
+     * @param again when there may be more, though nothing changes
+     */
+    record Due(List<StatusChange> changes, Instant again) {}
+
+    /** What is found, and not said before it is due. */
+    private record Doubt(Truth truth, Instant due) {}
+
+    /** How fast an object is written, for as long as it wants the same. */
+    private static final class Pace {
+        private final String uid;
+        private final long generation;
+        private final Map<ConditionType, Doubt> doubts = new EnumMap<>(ConditionType.class);
+        private Instant settled;
+        private Instant written;
+
+        Pace(ObservedObject object, Instant now) {
+            this.uid = object.uid();
+            this.generation = object.generation();
+            this.settled = now;
+            this.written = now;
+        }
+
+        boolean isOf(ObservedObject object) {
+            return uid.equals(object.uid()) && generation == object.generation();
+        }
+
+        /** When the next change may be written. */
+        Instant free(boolean ofAccepted) {
+            var free = settled.minus(WHILE.multipliedBy(AT_ONCE - 1));
+            return ofAccepted && written.plus(MOMENT).isBefore(free) ? written.plus(MOMENT) : free;
+        }
+
+        void take(Instant now) {
+            written = now;
+            if (!now.isBefore(free(false))) {
+                settled = (settled.isBefore(now) ? now : settled).plus(WHILE);
+            }
+        }
+
+        boolean isDue(ConditionType respect, Truth found, Instant now) {
+            var doubt = doubts.get(respect);
+            if (doubt == null || doubt.truth() != found) {
+                var due =
+                        respect == ConditionType.ACCEPTED || found == Truth.TRUE
+                                ? now
+                                : now.plus(found == Truth.FALSE ? FALSE_LASTS : UNKNOWN_LASTS);
+                doubt = new Doubt(found, due);
+                doubts.put(respect, doubt);
+            }
+            return !now.isBefore(doubt.due());
+        }
+    }
+
+    /**
+     * Decides for all objects; Nodes come last, of which there are many.
+     *
+     * @param found what is true of an object by now; nothing when it is yet to be looked at
+     * @param now by a clock that never jumps
+     * @param date the same by the world's, in whole seconds
+     */
+    Due of(
+            Collection<ObservedObject> objects,
+            Function<ObservedObject, SortedMap<ConditionType, StatusCondition>> found,
+            Instant now,
+            Instant date) {
+        var there = new HashSet<String>();
+        var changes = new ArrayList<StatusChange>();
+        var again = Instant.MAX;
+        for (var object : objects) {
+            there.add(object.place());
+            var findings = found.apply(object);
+            if (findings.isEmpty()) {
+                continue;
+            }
+            var pace = paces.get(object.place());
+            if (pace == null || !pace.isOf(object)) {
+                pace = new Pace(object, now);
+                paces.put(object.place(), pace);
+            }
+            var next = object.saying(next(object, findings, pace, now, date));
+            var free =
+                    pace.free(
+                            !Objects.equals(
+                                    next.said().get(ConditionType.ACCEPTED),
+                                    object.said().get(ConditionType.ACCEPTED)));
+            if (next.equals(object)) {
+                again = earliest(again, pace, now);
+            } else if (now.isBefore(free)) {
+                again = again.isBefore(free) ? again : free;
+            } else {
+                changes.add(new StatusChange(object, next));
+                again = earliest(again, pace, now);
+            }
+        }
+        paces.keySet().retainAll(there);
+        changes.sort(Comparator.comparing(change -> change.next().isNode()));
+        return new Due(List.copyOf(changes), again);
+    }
+
+    private static Instant earliest(Instant again, Pace pace, Instant now) {
+        return pace.doubts.values().stream()
+                .map(Doubt::due)
+                .filter(due -> due.isAfter(now) && due.isBefore(again))
+                .min(Comparator.naturalOrder())
+                .orElse(again);
+    }
+
+    private static SortedMap<ConditionType, Stated> next(
+            ObservedObject object,
+            SortedMap<ConditionType, StatusCondition> findings,
+            Pace pace,
+            Instant now,
+            Instant date) {
+        var next = new TreeMap<ConditionType, Stated>();
+        findings.forEach((respect, finding) -> {
+            var said = object.said().get(respect);
+            if (said != null && said.finding().truth() == finding.truth()) {
+                pace.doubts.remove(respect);
+                next.put(respect, new Stated(finding, object.generation(), said.since()));
+            } else if (pace.isDue(respect, finding.truth(), now)) {
+                next.put(respect, new Stated(finding, object.generation(), date));
+            } else if (said != null) {
+                next.put(respect, said);
+            }
+        });
+        return next;
+    }
+
+    /** To be told of each change that was written. */
+    void wrote(StatusChange change, Instant now) {
+        var pace = paces.get(change.next().place());
+        if (pace != null) {
+            pace.take(now);
+        }
+    }
+}

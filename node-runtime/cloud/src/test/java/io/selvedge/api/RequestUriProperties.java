@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.api;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.net.URLEncoder;
+import java.time.InstantSource;
+import net.jqwik.api.Arbitraries;
+import net.jqwik.api.Arbitrary;
+import net.jqwik.api.Combinators;
+import net.jqwik.api.Example;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.Provide;
+import net.jqwik.api.Tuple;
+
+/** Whatever is asked, the answer is one or says in a line what is wrong with the question. */
+class RequestUriProperties {
+    private final AuditApi api =
+            new AuditApi(
+                    new Story().trail(),
+                    InstantSource.fixed(Story.END),
+                    Story::present,
+                    Story::inquired);
+
+    @Property(tries = 3_000)
+    void nonsenseIsAnsweredInALine(@ForAll("targets") String target) {
+        var answer = api.get(target);
+        assertThat(answer.status()).isIn(Answer.OK, Answer.WRONG, Answer.NOT_FOUND);
+        if (answer.status() != Answer.OK) {
+            assertThat(answer.body().get("problem").textValue()).isNotBlank().doesNotContain("\n");
+        }
+        assertThat(api.line("GET " + target)).startsWith("{\"status\":" + answer.status());
+    }
+
+    @Example
+    void aQuestionHasAnEnd() {
+        var question = "/v1/history?name=" + "x".repeat(RequestUri.LENGTH_MAX);
+        assertThat(api.get(question).body().get("problem").textValue()).contains("ask less");
+    }
+
+    /** The trail of this test takes any year; a database does not. */
+    @Property
+    void aTimeThatNoJournalHoldsIsRefused(@ForAll("farTimes") String target) {
+        var answer = api.get(target);
+
+        assertThat(answer.status()).isEqualTo(Answer.WRONG);
+        assertThat(answer.body().get("problem").textValue()).contains("a year from 1970 to 9999");
+    }
+
+    @Provide
+    Arbitrary<String> farTimes() {
+        var question =
+                Arbitraries.of(
+                        "/v1/history?name=edge1&since=",
+                        "/v1/history?name=edge1&until=",
+                        "/v1/status?at=",
+                        "/v1/topology?at=");
+        var time = Arbitraries.of("1969-12-31T23:59:59Z", "%2B10000-01-01T00:00:00Z");
+        return Combinators.combine(question, time).as(String::concat);
+    }
+
+    @Provide
+    Arbitrary<String> targets() {
+        var path =
+                Arbitraries.of("/v1/history", "/v1/status", "/v1/topology", "/v1/openapi.json", "");
+        var query = parameter().list().ofMaxSize(4).map(all -> "?" + String.join("&", all));
+        return Arbitraries.frequencyOf(
+                Tuple.of(9, Combinators.combine(path, query).as(String::concat)),
+                Tuple.of(1, Arbitraries.strings().ofMaxLength(40)));
+    }
+
+    private static Arbitrary<String> parameter() {
+        var name = Arbitraries.of("name", "kind", "since", "until", "after", "limit", "at", "x");
+        var value =
+                Arbitraries.oneOf(
+                        Arbitraries.of(
+                                "edge1",
+                                "edge1|edge2",
+                                "|",
+                                "tunnel",
+                                "2026-11-22T10:05:00Z",
+                                "+1000000000-12-31T23:59:59Z",
+                                "-1000000000-01-01T00:00:00Z",
+                                "\0",
+                                "a\nb"),
+                        Arbitraries.longs().map(String::valueOf),
+                        Arbitraries.strings().ofMaxLength(20));
+        return Combinators.combine(name, value)
+                .as((key, text) -> key + "=" + URLEncoder.encode(text, UTF_8));
+    }
+}

@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.apply;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.selvedge.manifests.FolderChange;
+import io.selvedge.manifests.FolderSnapshot;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Get, edit, apply: what comes under a known name takes the place of what has it. */
+class ReplacementTest {
+    private static final String FOLDER =
+            """
+            # Ours.
+            %s---
+            # Of another.
+            %s--- # and the last
+            %s\
+            """
+                    .formatted(community("a", "x"), community("b", "x"), community("c", "x"));
+
+    @Test
+    void anObjectIsReplacedWhereItStandsAndAllElseStays() {
+        var change = apply("edited.yaml", "---\n" + community("b", "y"));
+        assertThat(change.put()).containsOnlyKeys("all.yaml");
+        assertThat(text(change, "all.yaml"))
+                .isEqualTo(FOLDER.replace(community("b", "x"), community("b", "y")));
+        assertThat(change.removed()).isEmpty();
+    }
+
+    @Test
+    void severalFindTheirPlacesAndWhatIsNewStaysInItsFile() {
+        var change =
+                apply(
+                        "edited.yaml",
+                        String.join(
+                                "---\n",
+                                community("a", "y, beijing.z"),
+                                community("new", "y"),
+                                community("c", "y")));
+        assertThat(text(change, "all.yaml"))
+                .startsWith("# Ours.\n" + community("a", "y, beijing.z"))
+                .contains(community("b", "x"))
+                .endsWith(community("c", "y"));
+        assertThat(
+                        ManifestText.of(
+                                        new FolderSnapshot.Whole(change.put(), new TreeSet<>()),
+                                        "edited.yaml")
+                                .read()
+                                .declarations())
+                .extracting(each -> each.title())
+                .containsExactly("Community new");
+    }
+
+    @Test
+    void whatWasWrongIsMendedWhereItStands() {
+        var change =
+                Replacement.of(
+                        FolderChange.put("edited.yaml", community("b", "y").getBytes(UTF_8)),
+                        folder(FOLDER.replace("name: b }\nspec", "name: b }\nspecs")));
+        assertThat(text(change, "all.yaml")).contains(community("b", "y")).doesNotContain("specs");
+    }
+
+    @Test
+    void aFileOfAKnownNameIsReplacedAsAWhole() {
+        var text = community("b", "y");
+        assertThat(text(apply("all.yaml", text), "all.yaml")).isEqualTo(text);
+    }
+
+    @Test
+    void aFileWhoseNameComesAlongWithObjectsOfOthersStays() {
+        var files = new TreeMap<>(Map.of("all.yaml", FOLDER.getBytes(UTF_8)));
+        files.put("b.yaml", community("d", "x").getBytes(UTF_8));
+        var change =
+                Replacement.of(
+                        FolderChange.put("b.yaml", community("b", "y").getBytes(UTF_8)),
+                        new FolderSnapshot.Whole(files, new TreeSet<>()));
+        assertThat(change.put()).containsOnlyKeys("all.yaml");
+        assertThat(change.removed()).isEmpty();
+    }
+
+    @Test
+    void whatCannotBeToldFromOthersIsLeftToPeople() {
+        var list =
+                """
+                apiVersion: v1
+                kind: List
+                items: [
+                  { apiVersion: v1, kind: Node, metadata: { name: a } },
+                  { apiVersion: v1, kind: Node, metadata: { name: b } } ]
+                """;
+        var node = "{ apiVersion: v1, kind: Node, metadata: { name: b, uid: u } }\n";
+        assertThatThrownBy(() ->
+                        Replacement.of(
+                                FolderChange.put("b.yaml", node.getBytes(UTF_8)), folder(list)))
+                .hasMessageContaining("Node b stands at all.yaml:5 already");
+    }
+
+    @Test
+    void itemsOfAListAreReplacedAndRemovedOneByOne() {
+        var before = folder(list(community("a", "x"), community("b", "x"), community("c", "x")));
+        var given = list(community("c", "x"), community("new", "y"), community("b", "y"));
+
+        var change = Replacement.of(FolderChange.put("more.yaml", given.getBytes(UTF_8)), before);
+
+        assertThat(text(change, "all.yaml"))
+                .isEqualTo(list(community("a", "x"), community("b", "y"), community("c", "x")));
+        assertThat(text(change, "more.yaml")).isEqualTo(list(community("new", "y")));
+        assertThat(text(Removal.of("community/c", before), "all.yaml"))
+                .isEqualTo(list(community("a", "x"), community("b", "x")));
+    }
+
+    @Test
+    void aListGoesWithItsLastItem() {
+        var list = list(community("a", "x"), community("b", "x"));
+        var other = "---\n" + community("c", "x");
+
+        assertThat(
+                        text(
+                                Removal.ofAll(
+                                        (FolderSnapshot.Whole) folder(list), folder(list + other)),
+                                "all.yaml"))
+                .isEqualTo(other);
+    }
+
+    /** As kubectl prints it. */
+    private static String list(String... objects) {
+        return Stream.of(objects)
+                .map(object -> "-" + object.indent(2).substring(1))
+                .collect(
+                        Collectors.joining(
+                                "",
+                                "apiVersion: v1\nitems:\n",
+                                "kind: List\nmetadata:\n  resourceVersion: ''\n"));
+    }
+
+    private static FolderChange apply(String file, String text) {
+        return Replacement.of(FolderChange.put(file, text.getBytes(UTF_8)), folder(FOLDER));
+    }
+
+    private static String text(FolderChange change, String file) {
+        return new String(change.put().getOrDefault(file, new byte[0]), UTF_8);
+    }
+
+    private static FolderSnapshot folder(String text) {
+        return new FolderSnapshot.Whole(
+                new TreeMap<>(Map.of("all.yaml", text.getBytes(UTF_8))), new TreeSet<>());
+    }
+
+    private static String community(String name, String member) {
+        return """
+        apiVersion: fabedge.io/v1alpha1
+        kind: Community
+        metadata: { name: %s }
+        spec: { members: [beijing.%s] }
+        """
+                .formatted(name, member);
+    }
+}

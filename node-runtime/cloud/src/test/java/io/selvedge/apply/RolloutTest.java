@@ -1,0 +1,258 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.apply;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.JsonView;
+import io.selvedge.manifests.IntentHash;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A change of the demo's manifests, before an authority and nodes that answer as they are told. */
+class RolloutTest {
+    @TempDir private static Path home;
+    private static DemoPlace demo;
+
+    @TempDir private Path folder;
+    private final StringWriter progress = new StringWriter();
+    private final Deque<Map<String, Object>> statuses = new ArrayDeque<>();
+    private final Deque<List<Map<String, Object>>> checks = new ArrayDeque<>();
+    private ManifestLocation place;
+
+    @BeforeAll
+    static void enrol() throws IOException {
+        demo = DemoPlace.make(home);
+    }
+
+    @BeforeEach
+    void open() throws IOException {
+        demo.reset();
+        place = ManifestLocation.of(demo.config());
+        Files.deleteIfExists(place.folders().awaited());
+        statuses.add(status("", "nodes.yaml:1:1: was wrong before; mend it"));
+    }
+
+    @Test
+    void whatStandsInKubernetesIsNotForFiles() throws IOException {
+        var text = Files.readString(demo.config());
+        var ofCluster = text.replaceAll("folder = .*", "kubernetes = /etc/selvedge/kubeconfig");
+        var config = Files.writeString(demo.config().resolveSibling("cluster.conf"), ofCluster);
+
+        assertThatThrownBy(() ->
+                        ProposedChange.of(ManifestLocation.of(config), null, "community/line-1"))
+                .hasMessageContaining("kubectl get nodes,communities,fabrics");
+    }
+
+    @Test
+    void waitsForTheAuthorityAndTwiceForTheNodes() throws Exception {
+        var draft =
+                apply(
+                        DemoPlace.text("communities.yaml")
+                                .replace(", beijing.edge4]\n---", "]\n---"));
+        statuses.add(status("another"));
+        statuses.add(status(wanted(draft), "the node edge9 has no keys"));
+        checks.add(List.of(check("edge1", false, "carries"), check("edge2", true, "dead")));
+        checks.add(all("carries"));
+        checks.add(List.of(check("edge1", true, "degraded")));
+        checks.add(all("carries"));
+        checks.add(all("carries"));
+
+        var outcome = rollout(10).make(draft);
+
+        assertThat(checks).hasSize(1);
+        assertThat(outcome.change()).isEqualTo(wanted(draft));
+        assertThat(outcome.says())
+                .contains("tunnels", "filter pairs -2", "nodes concerned carry it");
+        assertThat(outcome.problems()).containsExactly("the node edge9 has no keys");
+        assertThat(Files.readString(demo.manifests().resolve("communities.yaml")))
+                .contains("[beijing.edge1, beijing.edge2]");
+        assertThat(progress.toString().lines())
+                .first()
+                .isEqualTo("waiting for the authority to take it");
+        assertThat(progress.toString())
+                .contains("0 of 4 nodes carry it; waiting for cloud1, edge1, edge2, edge4");
+    }
+
+    @Test
+    void whatIsWrongIsRefusedBeforeAnythingIsWritten() throws Exception {
+        var text = DemoPlace.text("communities.yaml");
+        var draft = apply(text.replace("[beijing.edge3", "[beijing.edge7, edge3"));
+
+        refused(
+                draft,
+                ExitCode.REFUSED,
+                "communities.yaml:14:28: spec.members[1]: 'edge3' is not cluster.node; write it as beijing.edge3");
+        assertThat(demo.manifests().resolve("communities.yaml")).hasContent(text);
+
+        refused(
+                ProposedChange.of(place, null, "node/edge1"),
+                ExitCode.REFUSED,
+                "as other files would then be wrong:\n  communities.yaml:7:13: spec.members[0]: no Node is named edge1");
+        assertThat(demo.manifests().resolve("nodes.yaml")).hasContent(DemoPlace.text("nodes.yaml"));
+    }
+
+    @Test
+    void whoBecomesACloudNodeWithoutAWordOfItIsSaid() throws Exception {
+        var nodes = folder.resolve("more.yaml");
+        Files.writeString(
+                nodes,
+                """
+                apiVersion: v1
+                kind: Node
+                metadata: { name: edge8, labels: { node-role.kubernetes.io/plant: "" } }
+                spec: { podCIDRs: [10.244.8.0/24] }
+                """);
+        var said = "cloud nodes, as they have no label node-role.kubernetes.io/edge: edge8";
+        assertThat(ProposedChange.of(place, nodes, null).notes()).containsExactly(said);
+        assertThat(Validation.alone(nodes).notes()).containsExactly(said);
+        assertThat(Validation.alone(demo.manifests()).notes()).isEmpty();
+    }
+
+    @Test
+    void whatWasWrongBeforeHindersNobody() throws Exception {
+        var nodes = demo.manifests().resolve("nodes.yaml");
+        Files.writeString(nodes, Files.readString(nodes).replace("10.244.3.0/24", "10.244.3.0/33"));
+        var draft = apply(DemoPlace.text("communities.yaml").replace("line-2", "line-3"));
+
+        assertThat(draft.errors()).isEmpty();
+        assertThat(draft.wanted().errors()).hasSize(1);
+    }
+
+    @Test
+    void whatTheAuthorityRefusesIsTakenBack() throws Exception {
+        var text = DemoPlace.text("communities.yaml");
+        var draft = apply(text.replace("line-2", "line-3"));
+        statuses.add(status("", "communities.yaml:3:1: not with me; go"));
+
+        refused(draft, ExitCode.REFUSED, "not with me");
+
+        assertThat(demo.manifests().resolve("communities.yaml")).hasContent(text);
+        var other = folder.resolve("more.yaml");
+        Files.writeString(other, text.replace("line-", "more-"));
+        statuses.add(status(""));
+        statuses.add(status("", "more.yaml:3:1: not with me; go"));
+        refused(ProposedChange.of(place, other, null), ExitCode.REFUSED, "not with me");
+        assertThat(demo.manifests().resolve("more.yaml")).doesNotExist();
+        assertThat(place.folders().awaited()).isEmptyFile();
+    }
+
+    @Test
+    void whoLagsBehindIsNamedAsOftenAsItIsTried() throws Exception {
+        var draft =
+                apply(
+                        DemoPlace.text("communities.yaml")
+                                .replace(", beijing.edge4]\n---", "]\n---"));
+        statuses.add(status(wanted(draft)));
+        checks.add(all("carries"));
+        var silent = new ArrayList<>(all("carries"));
+        silent.removeIf(node -> "edge1".equals(node.get("node")));
+        silent.add(Map.of("node", "edge1", "problem", "does not answer"));
+        checks.add(silent);
+
+        assertThatThrownBy(() -> rollout(1).make(draft))
+                .isInstanceOfSatisfying(
+                        CommandException.class,
+                        lag -> assertThat(lag.code()).isEqualTo(ExitCode.FAILED))
+                .hasMessageContaining(
+                        "behind are edge1 (does not answer); see: selvedge convergence "
+                                + wanted(draft));
+        assertThat(Files.readString(demo.manifests().resolve("communities.yaml")))
+                .contains("[beijing.edge1, beijing.edge2]");
+
+        var again = ProposedChange.of(place, folder.resolve("communities.yaml"), null);
+        assertThatThrownBy(() -> rollout(1).make(again)).hasMessageContaining("behind are edge1");
+
+        checks.add(all("carries"));
+        assertThat(rollout(10).make(again).says()).endsWith("nodes concerned carry it");
+        assertThat(rollout(10).make(again).says()).doesNotContain("concerned");
+    }
+
+    @Test
+    void withoutPatienceNobodyIsAsked() throws Exception {
+        statuses.clear();
+
+        var outcome = rollout(0).make(ProposedChange.of(place, null, "communities.yaml"));
+
+        assertThat(outcome.says()).contains("nobody was waited for");
+        assertThat(demo.manifests().resolve("communities.yaml")).doesNotExist();
+        assertThat(new PendingNodes(place.folders().awaited()).nodes())
+                .as("by the next that waits")
+                .contains("edge1");
+    }
+
+    private void refused(ProposedChange draft, ExitCode code, String says) {
+        assertThatThrownBy(() -> rollout(10).make(draft))
+                .isInstanceOfSatisfying(
+                        CommandException.class,
+                        refusal -> assertThat(refusal.code()).isEqualTo(code))
+                .hasMessageContaining(says);
+    }
+
+    private ProposedChange apply(String communities) throws IOException {
+        var file = folder.resolve("communities.yaml");
+        Files.writeString(file, communities);
+        return ProposedChange.of(place, file, null);
+    }
+
+    private static String wanted(ProposedChange draft) throws IOException {
+        return IntentHash.of(draft.wanted().good());
+    }
+
+    private static Map<String, Object> status(String wanted, String... problems) {
+        return Map.of("wanted", wanted, "problems", List.of(problems));
+    }
+
+    private static List<Map<String, Object>> all(String health) {
+        var all = new ArrayList<Map<String, Object>>();
+        for (var node : List.of("cloud1", "edge1", "edge2", "edge3", "edge4")) {
+            all.add(check(node, true, health));
+        }
+        return all;
+    }
+
+    private static Map<String, Object> check(String node, boolean current, String health) {
+        return Map.of("node", node, "current", current, "health", health);
+    }
+
+    /** Answers in turn, and the last of it for ever. */
+    private Rollout rollout(int seconds) {
+        var onlooker =
+                new RolloutObserver() {
+                    @Override
+                    public JsonView status() {
+                        return new JsonView(next(statuses));
+                    }
+
+                    @Override
+                    public JsonView checks() {
+                        return new JsonView(Map.of("nodes", next(checks)));
+                    }
+                };
+        return new Rollout(
+                onlooker,
+                Duration.ofSeconds(seconds),
+                new PrintWriter(progress),
+                Duration.ofMillis(1));
+    }
+
+    private static <T> T next(Deque<T> answers) {
+        return answers.size() > 1 ? answers.removeFirst() : answers.getFirst();
+    }
+}

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.authority;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.selvedge.model.Payload;
+import io.selvedge.model.Scope;
+import io.selvedge.model.Subject;
+import io.selvedge.model.Version;
+import io.selvedge.pki.RecordKeys;
+import io.selvedge.replication.record.RecordSigner;
+import io.selvedge.replication.record.SignedRecord;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class RecordBatcherTest {
+    @Test
+    void whatComesMeanwhileIsToldTogetherAndInItsOrder() {
+        var keys = RecordKeys.generate(new SecureRandom());
+        var signer = new RecordSigner(keys.privateKey(), keys.recordKey());
+        var endpoint = new Payload.Endpoint(List.of(), 500, "userspace", 1);
+        var records =
+                IntStream.rangeClosed(1, 4)
+                        .mapToObj(i ->
+                                signer.sign(
+                                        new Subject("beijing", "edge1"),
+                                        new Scope.Fabric(),
+                                        new Version(0, i),
+                                        endpoint))
+                        .toList();
+        var told = new CopyOnWriteArrayList<List<SignedRecord>>();
+        var free = new CompletableFuture<Boolean>();
+        var gathered = new RecordBatcher();
+        gathered.tell(some -> {
+            told.add(some);
+            free.join();
+        });
+
+        gathered.add(records.subList(0, 1));
+        await().until(() -> told.size() == 1);
+        records.stream().skip(1).map(List::of).forEach(gathered::add);
+        free.complete(true);
+
+        await().until(() -> told.size() == 2);
+        assertThat(told.getLast()).isEqualTo(records.subList(1, 4));
+    }
+}

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.bootstrap;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.model.IpAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class SeedElectionTest {
+    @ParameterizedTest(name = "{0}")
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    all answer: the first forms at once       | 1 | ''  | 123 | 0 | true
+                    and nobody else, ever                     | 2 | ''  | 123 | 9 | false
+                    who is missing is waited for              | 2 | ''  | 23  | 2 | false
+                    but not for long                          | 2 | ''  | 23  | 3 | true
+                    and not at all if its pod does not run    | 2 | 23  | 23  | 0 | true
+                    unless the pods are of others             | 2 | 3   | 23  | 0 | false
+                    a minority forms none, whatever pods say  | 2 | 2   | 2   | 9 | false
+                    but for the very first node               | 1 | 123 | 1   | 3 | true
+                    """)
+    void whoseTurnItIs(
+            String rule,
+            String self,
+            String running,
+            String answering,
+            int seconds,
+            boolean forms) {
+        var call =
+                new SeedElection(
+                        nodes(self).first(), nodes("123"), nodes(running), nodes(answering));
+        assertThat(call.isOwnTurn(Duration.ofSeconds(seconds))).as(rule).isEqualTo(forms);
+    }
+
+    @Test
+    void podsAreKnownByTheirMachines() {
+        var recorded =
+                Map.of(
+                        nodes("1").first(),
+                        List.copyOf(nodes("67")),
+                        nodes("2").first(),
+                        List.copyOf(nodes("8")));
+        var peers = new CloudPeers(() -> recorded, List.copyOf(nodes("3")), Path.of(""), "");
+        assertThat(peers.on(nodes("79"))).isEqualTo(nodes("1"));
+        assertThat(peers.all()).isEqualTo(nodes("123"));
+    }
+
+    private static SortedSet<IpAddress> nodes(String digits) {
+        return digits.chars()
+                .mapToObj(digit -> IpAddress.parse("100.64.0." + (char) digit))
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+}

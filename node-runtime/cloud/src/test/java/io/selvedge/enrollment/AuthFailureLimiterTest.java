@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.enrollment;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.net.InetAddress;
+import java.time.Duration;
+import java.time.Instant;
+import org.junit.jupiter.api.Test;
+
+class AuthFailureLimiterTest {
+    private static final Instant NOON = Instant.parse("2026-03-01T12:00:00Z");
+    private static final InetAddress FROM = InetAddress.getLoopbackAddress();
+
+    private final AuthFailureLimiter guesses = new AuthFailureLimiter();
+
+    @Test
+    void nobodyWaitsForHoursBecauseTheClockWasSetBack() {
+        for (int i = 0; i < AuthFailureLimiter.MAX; i++) {
+            guesses.add(FROM, NOON);
+        }
+        assertThat(guesses.areTooMany(FROM, NOON.plusSeconds(59))).isTrue();
+
+        var before = NOON.minus(Duration.ofHours(7));
+        assertThat(guesses.areTooMany(FROM, before)).isFalse();
+        guesses.add(FROM, before);
+        assertThat(guesses.areTooMany(FROM, before)).as("counted anew").isFalse();
+    }
+}

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.enrollment;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.selvedge.actors.intent.IntentResult;
+import io.selvedge.join.JoinRefused;
+import io.selvedge.join.JoinRequest;
+import io.selvedge.manifests.FolderIntent;
+import io.selvedge.manifests.IntentTexts;
+import io.selvedge.model.Bytes;
+import io.selvedge.pki.RecordKeys;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Instant;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class TokenAdmissionTest {
+    @TempDir private Path folder = Path.of("");
+
+    @Test
+    void aNameIsNotEnough() throws IOException {
+        Files.writeString(folder.resolve("all.yaml"), IntentTexts.fabricOf(1));
+        var intent = ((IntentResult.Loaded) new FolderIntent(folder).read()).intent();
+        var admission =
+                new TokenAdmission(
+                        uid -> new BoundToken("id", Instant.EPOCH, "node1", uid),
+                        _ -> "present",
+                        () -> intent);
+        assertThat(admission.of(request("present")).node()).isEqualTo("node1");
+        assertThatThrownBy(() -> admission.of(request("former")))
+                .isInstanceOf(JoinRefused.class)
+                .hasMessageContaining("made anew needs a new token");
+    }
+
+    private static JoinRequest request(String token) {
+        var key = RecordKeys.generate(new SecureRandom()).recordKey();
+        return new JoinRequest(
+                "node1",
+                Bytes.of(token.getBytes(StandardCharsets.UTF_8)),
+                key,
+                Bytes.EMPTY,
+                Bytes.EMPTY);
+    }
+}

@@ -1,0 +1,292 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli.node;
+
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.DispatcherSelector;
+import akka.actor.typed.PostStop;
+import akka.actor.typed.PreRestart;
+import akka.actor.typed.SupervisorStrategy;
+import akka.actor.typed.javadsl.AbstractBehavior;
+import akka.actor.typed.javadsl.ActorContext;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.actor.typed.javadsl.Receive;
+import akka.actor.typed.javadsl.TimerScheduler;
+import com.fasterxml.jackson.jr.ob.JSON;
+import com.typesafe.config.ConfigFactory;
+import io.selvedge.dns.message.DnsQuery;
+import io.selvedge.dns.message.DnsType;
+import io.selvedge.dns.message.DomainName;
+import io.selvedge.dns.message.Question;
+import io.selvedge.dns.resolve.ResolveSettings;
+import io.selvedge.dns.server.DnsServer;
+import io.selvedge.dns.zone.ZoneSettings;
+import io.selvedge.driver.Commands;
+import io.selvedge.driver.ip.KernelMonitor;
+import io.selvedge.jvici.ViciClient;
+import io.selvedge.membership.AkkaClusterManager;
+import io.selvedge.membership.ClusterComponent;
+import io.selvedge.membership.ClusterSettings;
+import io.selvedge.membership.ClusterTimings;
+import io.selvedge.membership.EdgeSerializerConfig;
+import io.selvedge.membership.TlsStores;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload;
+import io.selvedge.model.Role;
+import io.selvedge.model.Scope;
+import io.selvedge.model.Subject;
+import io.selvedge.model.Version;
+import io.selvedge.node.Node;
+import io.selvedge.node.NodeAuthority;
+import io.selvedge.pki.RecordKeys;
+import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.Planner;
+import io.selvedge.plan.service.ServiceFacts;
+import io.selvedge.replication.gossip.GossipSettings;
+import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.node.FabricInput;
+import io.selvedge.replication.node.RecordReplica;
+import io.selvedge.replication.record.RecordSigner;
+import io.selvedge.replication.record.RecordVerifier;
+import io.selvedge.replication.service.Services;
+import io.selvedge.replication.trust.View;
+import java.io.IOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/**
+ * {@code selvedge train}: does on loopback what a node does at its start, loads what it needs
+ * later, and ends. The build runs it to record the classes of a node in an archive that nodes then
+ * map instead of loading.
+ */
+@Command(
+        name = "train",
+        hidden = true,
+        description = "Record the class archive of a build.",
+        footer = "  selvedge train --folder keys")
+public final class CdsTrainingCommand implements Callable<Integer> {
+    /** Where the two nodes are; {@code train-keys} certifies the same. */
+    public static final IpAddress CLOUD = IpAddress.parse("127.0.78.1");
+
+    public static final IpAddress EDGE = IpAddress.parse("127.0.78.2");
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+    @Option(
+            names = "--folder",
+            required = true,
+            paramLabel = "FOLDER",
+            description = "What train-keys made.")
+    private Path folder = Path.of("");
+
+    private final SecureRandom random = new SecureRandom();
+    private final Instant now = Instant.now();
+
+    @Override
+    public Integer call() throws IOException {
+        int port = freePort();
+        var started = Instant.now();
+        var config = EdgeSerializerConfig.of(ConfigFactory.load("fabric"));
+        var fabric = ActorSystem.create(Behaviors.<Void>empty(), "fabric", config);
+        var place = place(CLOUD, port, ClusterSettings.CLOUD, Role.CLOUD);
+        var granted = new CompletableFuture<Boolean>();
+        var provider = NodeAuthority.Provider.find().orElse(null);
+        try (var authority =
+                        provider == null
+                                ? null
+                                : provider.rehearse(
+                                        folder.resolve("authority"),
+                                        place,
+                                        () -> granted.complete(true));
+                var cloud =
+                        start(
+                                place,
+                                authority == null ? ClusterComponent.NONE : authority.tenant());
+                var edge = start(place(EDGE, port, "site", Role.EDGE), ClusterComponent.NONE);
+                var _ = new KernelMonitor(new Commands(List.of()), Set.of())) {
+            await(cloud);
+            await(edge);
+            if (authority != null) {
+                granted.orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS).join();
+                authority.answer("GET /v1/status");
+            }
+            // A node comes to most of them within its first minute.
+            ClassPreloader.loadWith(Node.class, View.class, ViciClient.class, DnsServer.class);
+            resolve(port);
+            rehearse();
+            act(fabric);
+            System.out.printf(
+                    "up after %d ms%n", Duration.between(started, Instant.now()).toMillis());
+        } finally {
+            fabric.terminate();
+        }
+        return 0;
+    }
+
+    private ClusterSettings place(IpAddress address, int port, String dataCenter, Role role)
+            throws IOException {
+        var stores = TlsStores.in(folder.resolve(role.toString()));
+        var roles = new TreeSet<>(List.of(role));
+        return new ClusterSettings(address, port, dataCenter, roles, stores);
+    }
+
+    private static AkkaClusterManager start(ClusterSettings place, ClusterComponent tenant) {
+        var plane = AkkaClusterManager.start(place, ClusterTimings.defaults(), () -> true, tenant);
+        plane.update(List.of(CLOUD));
+        return plane;
+    }
+
+    private static void await(AkkaClusterManager plane) throws IOException {
+        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        while (plane.members().stream().filter(member -> member.status().equals("Up")).count()
+                < 2) {
+            if (System.nanoTime() > deadline) {
+                throw new IOException("two nodes on loopback did not find each other");
+            }
+            // A poll: membership has no signal to wait for.
+            LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
+        }
+    }
+
+    /** What a node does once it runs, here with nobody: signs, reads, gossips and answers. */
+    private void rehearse() throws IOException {
+        var keys = RecordKeys.generate(random);
+        var self = new Subject("train", "edge");
+        var signer = new RecordSigner(keys.privateKey(), keys.recordKey());
+        var endpoint = new Payload.Endpoint(List.of(), 500, "userspace", 1);
+        var record = signer.sign(self, new Scope.Fabric(), new Version(0, 1), endpoint);
+        var node =
+                new RecordReplica(
+                        new RecordReplica.Self(self, signer, keys.recordKey()),
+                        new RecordSet(),
+                        new Version(1, 0),
+                        new RecordVerifier(),
+                        GossipSettings.DEFAULT);
+        node.start(List.of(record), now, random);
+        node.on(new FabricInput.Tick(), now, random);
+        JSON.std.mapFrom(JSON.std.asString(Map.of("nodes", List.of(self.uid()))));
+    }
+
+    /** Has a name server answer for a name of its own, and fail at another. */
+    private void resolve(int port) throws IOException {
+        var self = new Subject("train", "edge");
+        var view = View.of(List.of(), RecordKeys.generate(random).recordKey());
+        var facts =
+                new ServiceFacts(
+                        Services.NONE,
+                        view,
+                        Planner.plan(
+                                self,
+                                view,
+                                new HostConfig(
+                                        "", "", "", "", 0, 0, 0, 0, false, false, List.of())),
+                        Map.of());
+        var at = new InetSocketAddress(EDGE.toInetAddress(), port + 1);
+        var zones = new ZoneSettings(DomainName.parse("cluster.local"), 0, List.of(CLOUD));
+        var resolve =
+                new ResolveSettings(
+                        zones,
+                        Map.of(
+                                DomainName.ROOT,
+                                List.of(new InetSocketAddress(CLOUD.toInetAddress(), port))),
+                        Duration.ZERO,
+                        false,
+                        0,
+                        0);
+        var listens = new CompletableFuture<DnsServer.Condition>();
+        try (var server =
+                        new DnsServer(
+                                new DnsServer.Settings(
+                                        resolve, folder.resolve("resolv.conf"), true, PATIENCE),
+                                facts,
+                                (_, condition) -> listens.complete(condition));
+                var socket = new DatagramSocket(new InetSocketAddress(CLOUD.toInetAddress(), 0))) {
+            server.serve(facts, Set.of(new DnsServer.Door(at, false)));
+            socket.setSoTimeout((int) PATIENCE.toMillis());
+            for (var name :
+                    listens.join().closed().isEmpty()
+                            ? List.of(zones.domain(), DomainName.ROOT)
+                            : List.<DomainName>of()) {
+                var query =
+                        DnsQuery.write(
+                                1,
+                                new DnsQuery.Asked(new Question(name, DnsType.A), false, false),
+                                true);
+                socket.send(new DatagramPacket(query, query.length, at));
+                socket.receive(new DatagramPacket(query, query.length));
+            }
+        }
+    }
+
+    /** Its parts are actors that are begun anew when they fail; they run commands, and wait. */
+    private static void act(ActorSystem<?> fabric) throws IOException {
+        var acted = new CompletableFuture<String>();
+        var again =
+                SupervisorStrategy.restartWithBackoff(
+                        Duration.ofMillis(1), Duration.ofMillis(10), 0.2);
+        var part =
+                Behaviors.<String>setup(context ->
+                        Behaviors.withTimers(timers -> new Part(context, timers, acted)));
+        fabric.systemActorOf(
+                Behaviors.supervise(part).onFailure(again),
+                "part",
+                DispatcherSelector.fromConfig("selvedge.blocking"));
+        acted.orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS).join();
+    }
+
+    private static final class Part extends AbstractBehavior<String> {
+        private final CompletableFuture<String> acted;
+
+        Part(
+                ActorContext<String> context,
+                TimerScheduler<String> timers,
+                CompletableFuture<String> acted) {
+            super(context);
+            this.acted = acted;
+            timers.startTimerWithFixedDelay("act", Duration.ofMillis(1));
+        }
+
+        @Override
+        public Receive<String> createReceive() {
+            return newReceiveBuilder()
+                    .onMessage(String.class, _ -> onAct())
+                    .onSignal(PreRestart.class, _ -> this)
+                    .onSignal(PostStop.class, _ -> this)
+                    .build();
+        }
+
+        private Behavior<String> onAct() throws IOException, InterruptedException {
+            try (var said =
+                    new ProcessBuilder("echo").start().inputReader(StandardCharsets.UTF_8)) {
+                var line = Objects.requireNonNull(said.readLine());
+                Thread.ofVirtual().name("waits").start(() -> acted.complete(line)).join();
+            }
+            return Behaviors.stopped();
+        }
+    }
+
+    private static int freePort() throws IOException {
+        try (var socket = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.78.1"))) {
+            return socket.getLocalPort();
+        }
+    }
+}

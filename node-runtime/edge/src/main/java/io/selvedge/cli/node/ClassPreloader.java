@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli.node;
+
+import java.io.IOException;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.CodeModel;
+import java.lang.classfile.instruction.InvokeDynamicInstruction;
+import java.lang.constant.DirectMethodHandleDesc;
+import java.lang.constant.DynamicCallSiteDesc;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.MethodHandles.Lookup;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
+
+/**
+ * Loads all that Selvedge has in some jars, as if all of it had run once: so a class archive takes
+ * it. One class that it lacks has a JVM open every jar.
+ */
+public final class ClassPreloader {
+    private ClassPreloader() {}
+
+    /**
+     * Loads them; in a build's folders of classes there is nothing to record.
+     *
+     * @param each one class of each jar
+     */
+    public static void loadWith(Class<?>... each) throws IOException {
+        for (var from : each) {
+            var jar = from.getProtectionDomain().getCodeSource().getLocation().getPath();
+            if (jar.endsWith(".jar")) {
+                try (var zip = new ZipFile(jar)) {
+                    zip.stream()
+                            .map(ZipEntry::getName)
+                            .filter(name -> name.startsWith("io/") && name.endsWith(".class"))
+                            .forEach(ClassPreloader::load);
+                }
+            }
+        }
+    }
+
+    private static void load(String file) {
+        var name = file.substring(0, file.length() - ".class".length()).replace('/', '.');
+        try {
+            makeLambdas(Class.forName(name, false, ClassPreloader.class.getClassLoader()));
+        } catch (Throwable ofTheCloud) {
+            // It stands on a library that is not here.
+        }
+    }
+
+    /**
+     * An archive takes only lambdas that were made, once for each place, while their outermost
+     * class was linked.
+     */
+    private static void makeLambdas(Class<?> type) throws Throwable {
+        var _ = type.getNestHost().getDeclaredConstructors();
+        var file = type.getName().substring(type.getPackageName().length() + 1) + ".class";
+        try (var in = Objects.requireNonNull(type.getResourceAsStream(file))) {
+            var lookup = MethodHandles.privateLookupIn(type, MethodHandles.lookup());
+            for (var method : ClassFile.of().parse(in.readAllBytes()).methods()) {
+                for (var step : method.code().map(CodeModel::elementList).orElse(List.of())) {
+                    if (step instanceof InvokeDynamicInstruction call) {
+                        make(call.invokedynamic().asSymbol(), lookup);
+                    }
+                }
+            }
+        }
+    }
+
+    private static void make(DynamicCallSiteDesc call, Lookup lookup) throws Throwable {
+        var factory = call.bootstrapMethod();
+        if (factory instanceof DirectMethodHandleDesc named
+                && named.methodName().equals("metafactory")) {
+            var with = new ArrayList<Object>(List.of(lookup, call.invocationName()));
+            with.add(call.invocationType().resolveConstantDesc(lookup));
+            for (var each : call.bootstrapArgs()) {
+                with.add(each.resolveConstantDesc(lookup));
+            }
+            factory.resolveConstantDesc(lookup).invokeWithArguments(with);
+        }
+    }
+}

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli.node;
+
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.Failure;
+import io.selvedge.cli.support.WaitOption;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.InvalidPathException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+
+/**
+ * {@code status}, {@code explain} or {@code why-not} as they are mostly typed. Somebody waits for
+ * them, and picocli takes longer to start than they to be answered. So these are read here; any
+ * other spelling, and every mistake, is left to picocli.
+ *
+ * @param nodes as many as the command takes
+ * @param whom values of the options that say who is asked, in the order of {@link #WHOM}
+ */
+public record FastPathArgs(
+        String command,
+        List<String> nodes,
+        Map<String, String> whom,
+        boolean json,
+        boolean hurried) {
+    private static final Map<String, Integer> NODES =
+            Map.of("status", 0, "explain", 2, "why-not", 2);
+    private static final List<String> WHOM = List.of("--lab", "--config", "--socket");
+    private static final Set<String> FORMATS = Set.of("text", "json");
+
+    /** Which of these the commands take that answers mostly name; picocli knows of the others. */
+    private static final Map<String, Set<String>> HINTED =
+            Map.of(
+                    "doctor",
+                    Set.copyOf(WHOM),
+                    "get",
+                    Set.of("--lab", "--config"),
+                    "apply",
+                    Set.of("--lab", "--config"),
+                    "nodes",
+                    Set.of("--lab", "--config"));
+
+    /** What the command of a question does. */
+    @FunctionalInterface
+    public interface Answer {
+        ExitCode print(PrintWriter out) throws IOException;
+    }
+
+    /** Null for all else. */
+    public static @Nullable FastPathArgs of(String... args) {
+        var wanted = args.length == 0 ? null : NODES.get(args[0]);
+        if (wanted == null) {
+            return null;
+        }
+        var nodes = new ArrayList<String>();
+        var options = new LinkedHashMap<String, String>();
+        boolean hurried = false;
+        for (int i = 1; i < args.length; i++) {
+            if (isWord(args[i])) {
+                nodes.add(args[i]);
+            } else if (args[i].equals(WaitOption.NAME) && !hurried) {
+                hurried = true;
+            } else if (i + 1 == args.length
+                    || !isWord(args[i + 1])
+                    || options.put(args[i], args[++i]) != null) {
+                return null;
+            }
+        }
+        var format = options.getOrDefault("-o", "text");
+        options.remove("-o");
+        var whom = new LinkedHashMap<String, String>();
+        for (var name : WHOM) {
+            if (options.containsKey(name)) {
+                whom.put(name, options.remove(name));
+            }
+        }
+        return options.isEmpty() && nodes.size() == wanted && FORMATS.contains(format)
+                ? new FastPathArgs(
+                        args[0],
+                        List.copyOf(nodes),
+                        Collections.unmodifiableMap(whom),
+                        format.equals("json"),
+                        hurried)
+                : null;
+    }
+
+    /** To picocli, an {@code @} begins the name of a file with more arguments. */
+    private static boolean isWord(String argument) {
+        return !argument.isEmpty() && !argument.startsWith("-") && !argument.startsWith("@");
+    }
+
+    /** Null where there is none, also for a path that cannot be one: picocli names its option. */
+    public @Nullable Answer answer(Function<FastPathArgs, @Nullable Answer> answers) {
+        try {
+            return answers.apply(this);
+        } catch (InvalidPathException _) {
+            return null;
+        }
+    }
+
+    /**
+     * Prints an answer, or why there is none, as any command does.
+     *
+     * @param commands a root that has the subcommand of a name, for those that an answer names
+     * @return the code to end with
+     */
+    public int print(
+            Answer answer,
+            PrintWriter out,
+            PrintWriter err,
+            Function<String, CommandLine> commands) {
+        Function<List<String>, Set<String>> options =
+                words ->
+                        Objects.requireNonNullElseGet(
+                                HINTED.get(words.get(1)), () -> Hints.options(words, commands));
+        try {
+            return answer.print(json ? out : Hints.completing(out, whom, options)).code();
+        } catch (IOException | RuntimeException failed) {
+            return Failure.print(failed, Hints.completing(err, whom, options));
+        }
+    }
+}

@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli.node;
+
+import com.fasterxml.jackson.jr.ob.JSON;
+import io.selvedge.cli.support.CommandGroup;
+import io.selvedge.cli.support.FabricApi;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.io.PrintWriter;
+import java.io.UncheckedIOException;
+import java.net.StandardProtocolFamily;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.Charset;
+import java.nio.file.Path;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+
+/**
+ * The command {@code selvedge} as the host of a node has it. Whatever goes wrong is said in one
+ * line, without a stack trace (unless {@code -Dselvedge.trace=true}), and ends with an {@link
+ * io.selvedge.cli.support.ExitCode}.
+ */
+@Command(
+        name = "selvedge",
+        description = "Secure container networking for Kubernetes at the edge.",
+        footer = "  selvedge node --config /etc/selvedge/node.conf")
+public final class NodeMain extends CommandGroup {
+    private static final List<String> OWN =
+            List.of(
+                    "node",
+                    "join",
+                    "cert",
+                    "swanctl",
+                    "support-bundle",
+                    "convergence",
+                    "doctor",
+                    "explain",
+                    "ping",
+                    "service",
+                    "resolve",
+                    "queries",
+                    "why-not",
+                    "version",
+                    "train");
+
+    public static void main(String[] args) {
+        run(args, words -> commandLine(NamedCommands.NONE, words), NodeMain::answer);
+    }
+
+    /** Null where the host of a node has no such command, or no such option. */
+    private static FastPathArgs.@Nullable Answer answer(FastPathArgs question) {
+        return question.whom().containsKey("--lab")
+                ? null
+                : answer(question, new NodeSocket(question));
+    }
+
+    /** To what any node can be asked; null for other questions. */
+    public static FastPathArgs.@Nullable Answer answer(FastPathArgs question, FabricApi api) {
+        return switch (question.command()) {
+            case "explain" -> new ExplainCommand(api).answer(question);
+            case "why-not" -> new WhyNotCommand(api).answer(question);
+            default -> null;
+        };
+    }
+
+    /**
+     * Runs a command and ends the process with its code; a node needs no command line for that, nor
+     * does a question that has an answer.
+     */
+    public static void run(
+            String[] args,
+            Function<String[], CommandLine> commands,
+            Function<FastPathArgs, FastPathArgs.@Nullable Answer> answers) {
+        if (args.length > 0
+                && args[0].equals("node")
+                && System.getProperty("selvedge.log") == null) {
+            System.setProperty("selvedge.log", "INFO");
+        }
+        var question = FastPathArgs.of(args);
+        if (question != null) {
+            Thread.ofPlatform().daemon().start(NodeMain::prepareToAsk);
+            Thread.ofPlatform().daemon().start(NodeMain::prepareToRead);
+        }
+        var answer = question == null ? null : question.answer(answers);
+        if (question != null && answer != null) {
+            end(
+                    question.print(
+                            answer,
+                            writer(System.out),
+                            writer(System.err),
+                            name -> commands.apply(new String[] {name})));
+        } else if (args.length == 3 && args[0].equals("node") && args[1].equals("--config")) {
+            end(RunNodeCommand.run(Path.of(args[2])));
+        } else {
+            end(commands.apply(args).execute(args));
+        }
+    }
+
+    private static PrintWriter writer(PrintStream to) {
+        return new PrintWriter(to, true, Charset.defaultCharset());
+    }
+
+    /**
+     * Exiting has the JVM look for a logger in every jar, which takes longer than most commands.
+     * Where no other thread is left there is nothing to wait for or to tidy.
+     */
+    private static void end(int code) {
+        System.out.flush();
+        System.err.flush();
+        boolean alone =
+                Thread.getAllStackTraces().keySet().stream()
+                        .allMatch(each -> each.isDaemon() || each.equals(Thread.currentThread()));
+        if (alone) {
+            Runtime.getRuntime().halt(code);
+        }
+        System.exit(code);
+    }
+
+    /**
+     * The commands of a host and others, by name. The one that the arguments begin with is made
+     * alone: making all takes longer than most of them run.
+     */
+    public static CommandLine commandLine(NamedCommands others, String... args) {
+        var names = new LinkedHashSet<>(OWN);
+        names.addAll(others.names());
+        if (args.length > 0 && names.contains(args[0])) {
+            names.retainAll(Set.of(args[0]));
+        } else {
+            names.add("help");
+        }
+        var root = new CommandLine(new NodeMain());
+        for (var name : names) {
+            boolean own = !others.names().contains(name);
+            root.addSubcommand(own ? own(name) : others.make().apply(name));
+        }
+        return StandardHelp.of(root, name -> commandLine(others, name));
+    }
+
+    private static Object own(String name) {
+        return switch (name) {
+            case "node" -> new RunNodeCommand();
+            case "join" -> new JoinCommand();
+            case "cert" -> new CertCommand();
+            case "swanctl" -> new SwanctlCommand();
+            case "support-bundle" -> new SupportBundleCommand();
+            case "convergence" -> new ConvergenceCommand(new NodeSocket());
+            case "doctor" -> new DoctorCommand(new NodeSocket());
+            case "explain" -> new ExplainCommand(new NodeSocket());
+            case "ping" -> new PingCommand(new NodeSocket());
+            case "resolve" -> new ResolveCommand(new NodeSocket());
+            case "queries" -> new QueriesCommand();
+            case "service" -> new ServiceCommand(new NodeSocket());
+            case "why-not" -> new WhyNotCommand(new NodeSocket());
+            case "version" -> new VersionCommand();
+            case "train" -> new CdsTrainingCommand();
+            case "help" -> new HelpCommand();
+            default -> throw NamedCommands.unknown(name);
+        };
+    }
+
+    /** The first socket takes long: so it begins while the question finds its node. */
+    private static void prepareToAsk() {
+        try {
+            SocketChannel.open(StandardProtocolFamily.UNIX).close();
+
+        } catch (IOException unprepared) { // The command meets the same, and says it.
+        }
+    }
+
+    /** So does the first JSON. */
+    private static void prepareToRead() {
+        try {
+            JSON.std.mapFrom("{\"ready\":[1]}");
+        } catch (IOException impossible) {
+            throw new UncheckedIOException(impossible);
+        }
+    }
+}

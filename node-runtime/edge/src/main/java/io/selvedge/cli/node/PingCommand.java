@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli.node;
+
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.FabricApi;
+import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.OutputOption;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code selvedge ping}: from a pod of one node to one of another. */
+@Command(
+        name = "ping",
+        description = {
+            "Ask B from A, as a pod of A would: by its bridge, its firewall and the tunnel.",
+            "Ends with 1 when nothing is answered."
+        },
+        footer = {"  selvedge ping edge1 edge2", "  selvedge ping edge1 10.244.2.7 -c 20 -o json"})
+public final class PingCommand implements Callable<Integer> {
+    @Spec private CommandSpec spec = CommandSpec.create();
+    @Mixin private final FabricApi api;
+
+    @Parameters(index = "0", paramLabel = "A", description = "The node whose pod asks.")
+    private String from = "";
+
+    @Parameters(index = "1", paramLabel = "B", description = "A node, or a pod by its address.")
+    private String to = "";
+
+    @Option(
+            names = {"-c", "--count"},
+            paramLabel = "N",
+            description = "So many times, five a second, at most 20 (default: ${DEFAULT-VALUE}).")
+    private int count = 5;
+
+    @Mixin private OutputOption output = new OutputOption();
+
+    public PingCommand(FabricApi api) {
+        this.api = api;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        var parameters = new LinkedHashMap<String, String>();
+        parameters.put("from", from);
+        parameters.put("to", to);
+        parameters.put("count", Integer.toString(count));
+        var answer = new JsonView(api.ask("ping", parameters));
+        var took = answer.numbers("milliseconds");
+        var answered = took.stream().filter(each -> each >= 0).toList();
+        output.print(
+                spec.commandLine().getOut(), () -> text(answer, took, answered), answer::fields);
+        return (answered.isEmpty() ? ExitCode.FAILED : ExitCode.DONE).code();
+    }
+
+    private String text(JsonView answer, List<Double> took, List<Double> answered) {
+        var line =
+                "%s to %s (%s): %d of %d answered"
+                        .formatted(
+                                answer.text("from"),
+                                answer.text("to"),
+                                answer.text("address"),
+                                answered.size(),
+                                took.size());
+        if (answered.isEmpty()) {
+            return "%s%n  - to see why: selvedge why-not %s %s%n".formatted(line, from, to);
+        }
+        var times = answered.stream().mapToDouble(Double::doubleValue).summaryStatistics();
+        return String.format(
+                Locale.ROOT,
+                "%s, in %.2f to %.2f ms, %.2f on average%n",
+                line,
+                times.getMin(),
+                times.getMax(),
+                times.getAverage());
+    }
+}

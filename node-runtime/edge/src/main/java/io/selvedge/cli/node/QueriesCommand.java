@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli.node;
+
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.OutputOption;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.locks.LockSupport;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code selvedge queries}: the query log, for as long as it is looked at. */
+@Command(
+        name = "queries",
+        description =
+                "What the name server of this machine is asked, as it answers. It keeps no log unless this runs.",
+        footer = {"  selvedge queries", "  selvedge queries --seconds 60 -o json"})
+public final class QueriesCommand implements Callable<Integer> {
+    private static final Duration PACE = Duration.ofMillis(250);
+    private static final String LINE = "%-19s  %-15s  %-3s  %-8s  %-8s  %-5s  %s%n";
+
+    @Spec private CommandSpec spec = CommandSpec.create();
+    @Mixin private final NodeSocket node = new NodeSocket();
+
+    @Option(names = "--seconds", paramLabel = "N", description = "For how long (default: 10).")
+    private int seconds = 10;
+
+    @Mixin private OutputOption output = new OutputOption();
+
+    @Override
+    public Integer call() throws IOException {
+        if (seconds < 1) {
+            throw new CommandException(
+                    ExitCode.USAGE, "--seconds is %d: write 1 or more".formatted(seconds));
+        }
+        var out = spec.commandLine().getOut();
+        var seen = from(0);
+        long next = seen.isEmpty() ? 0 : seen.getLast().number("number") + 1;
+        if (!output.isJson()) {
+            out.printf(LINE, "TIME", "CLIENT", "BY", "RCODE", "ORIGIN", "TYPE", "NAME").flush();
+        }
+        for (long looks = Duration.ofSeconds(seconds).dividedBy(PACE); looks > 0; looks--) {
+            LockSupport.parkNanos(PACE.toNanos());
+            for (var query : from(next)) {
+                if (next > 0 && query.number("number") > next) {
+                    spec.commandLine()
+                            .getErr()
+                            .printf(
+                                    "(%d came too fast to be shown)%n",
+                                    query.number("number") - next)
+                            .flush();
+                }
+                next = query.number("number") + 1;
+                out.print(
+                        output.isJson()
+                                ? query.line() + "\n"
+                                : LINE.formatted(
+                                        JsonView.time(Instant.now()),
+                                        query.text("client"),
+                                        query.text("protocol"),
+                                        query.text("rcode"),
+                                        query.text("origin"),
+                                        query.text("type"),
+                                        query.text("name")));
+            }
+            out.flush();
+        }
+        return ExitCode.DONE.code();
+    }
+
+    private List<JsonView> from(long number) throws IOException {
+        return new JsonView(
+                        node.ask(
+                                "queries",
+                                new LinkedHashMap<>(Map.of("from", String.valueOf(number)))))
+                .objects("queries");
+    }
+}

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli.node;
+
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.FabricApi;
+import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.OutputOption;
+import io.selvedge.cli.support.Table;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code selvedge resolve}: what a node's pods are told of a name. */
+@Command(
+        name = "resolve",
+        description = {
+            "What a node's name server answers, by which rule, and which endpoints it leaves out and why.",
+            "Ends with 1 where there is no record."
+        },
+        footer = {
+            "  selvedge resolve till",
+            "  selvedge resolve till.shop.svc.global --from edge1",
+            "  selvedge resolve _web._tcp.till.shop -t SRV -o json"
+        })
+public final class ResolveCommand implements Callable<Integer> {
+    @Spec private CommandSpec spec = CommandSpec.create();
+    @Mixin private final FabricApi api;
+
+    @Parameters(
+            paramLabel = "NAME",
+            description = "As a pod of the namespace default would write it; or an address.")
+    private String name = "";
+
+    @Option(
+            names = {"-t", "--type"},
+            paramLabel = "TYPE",
+            description = "A (default), AAAA, SRV, TXT, ...")
+    private String type = "A";
+
+    @Option(
+            names = "--from",
+            paramLabel = "NODE|POD",
+            description =
+                    "A node, or a pod by its address or, if it is of a service, its name (default: the node that is asked).")
+    private @Nullable String from;
+
+    @Mixin private OutputOption output = new OutputOption();
+
+    public ResolveCommand(FabricApi api) {
+        this.api = api;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        var asked = new LinkedHashMap<>(Map.of("name", name));
+        asked.put("type", type);
+        if (from != null) {
+            asked.put("from", from);
+        }
+        var answer = new JsonView(api.ask("resolve", asked));
+        output.print(spec.commandLine().getOut(), () -> text(answer), answer::fields);
+        return (answer.objects("records").isEmpty() ? ExitCode.FAILED : ExitCode.DONE).code();
+    }
+
+    private static String text(JsonView answer) {
+        var origin =
+                switch (answer.text("origin")) {
+                    case "zone" -> "of its own";
+                    case "cache" -> "from its cache";
+                    case "stale" -> "from its cache, after its time";
+                    default -> "by its upstreams";
+                };
+        var text =
+                new StringBuilder(
+                        "%s %s, from %s: %s, %s\n%s\n"
+                                .formatted(
+                                        answer.text("name"),
+                                        answer.text("type"),
+                                        answer.text("from"),
+                                        answer.text("rcode"),
+                                        origin,
+                                        answer.text("rule")));
+        text.append(table(answer.objects("records"), "name", "ttl", "type", "value"));
+        text.append(table(answer.objects("endpoints"), "pod", "node", "address", "verdict", "why"));
+        text.append(
+                answer.number("more") == 0 ? "" : "and %d more\n".formatted(answer.number("more")));
+        answer.texts("notes").forEach(note -> text.append("- ").append(note).append('\n'));
+        return text.toString();
+    }
+
+    private static String table(List<JsonView> rows, String... fields) {
+        var table =
+                new Table(
+                        Stream.of(fields)
+                                .map(each -> each.toUpperCase(Locale.ROOT))
+                                .toArray(String[]::new));
+        rows.forEach(row -> table.row(Stream.of(fields).map(row::text).toArray(String[]::new)));
+        return rows.isEmpty() ? "" : "\n" + table.filled();
+    }
+}

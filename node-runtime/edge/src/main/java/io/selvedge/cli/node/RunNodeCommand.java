@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli.node;
+
+import com.fasterxml.jackson.jr.ob.JSON;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.Failure;
+import io.selvedge.node.Node;
+import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeSettings;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.net.URLConnection;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** {@code selvedge node}: runs a node until it is told to end. */
+@Command(
+        name = "node",
+        subcommands = {InstallCommand.class, UninstallCommand.class, AdoptCommand.class},
+        description = "Run a node of the fabric. Ending it leaves its tunnels as they are.",
+        footer = "  selvedge node --config /etc/selvedge/node.conf")
+public final class RunNodeCommand implements Callable<Integer> {
+    @Option(
+            names = "--config",
+            paramLabel = "FILE",
+            description = "Settings (HOCON); every key is documented in reference.conf.")
+    private @Nullable Path config;
+
+    @Option(
+            names = "--print",
+            description = {
+                "Start nothing, and print what starts it, an argument a line: the JVM, its options and",
+                "its class path, as the launcher and 'selvedge node install' have them."
+            })
+    private boolean print;
+
+    @Spec private CommandSpec spec = CommandSpec.create();
+
+    @Override
+    public Integer call() throws IOException {
+        var config = this.config;
+        if (config == null) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "name the node's settings by --config, or one of install, uninstall, adopt");
+        }
+        if (!print) {
+            return run(config);
+        }
+        var identity = Identity.load(NodeSettings.load(config).enrolment());
+        var out = spec.commandLine().getOut();
+        NodeProgram.own().command(identity, config).forEach(out::println);
+        return ExitCode.DONE.code();
+    }
+
+    /** Needs none of the command line's classes, which a node would keep for as long as it runs. */
+    public static int run(Path config) {
+        // A jar that was read through a URL would stay open, with all its manifest says in memory.
+        URLConnection.setDefaultUseCaches("jar", false);
+        try {
+            var prepared =
+                    CompletableFuture.runAsync(
+                            RunNodeCommand::prepare,
+                            task -> Thread.ofPlatform().daemon().name("prepare").start(task));
+            var settings = NodeSettings.load(config);
+            prepared.join(); // Two threads that come to the log first would each complain of the
+            // other.
+            var node = Node.start(settings);
+            var ending = new Thread(() -> end(node), "end");
+            Runtime.getRuntime().addShutdownHook(ending);
+            Watchdog.guardThreads();
+            var watchdog = new Watchdog(node);
+            var heap = new IdleHeap();
+            while (!node.awaitEnd(Watchdog.LOOK)) {
+                watchdog.look();
+                heap.look();
+            }
+            if (ending.getState() == Thread.State.NEW) {
+                Watchdog.halt("the guardian of all parts has failed", null);
+            }
+            return ExitCode.DONE.code();
+        } catch (InterruptedException ended) {
+            Thread.currentThread().interrupt();
+            return ExitCode.FAILED.code();
+        } catch (IOException | RuntimeException failed) {
+            return Failure.print(failed, new PrintWriter(System.err, true, StandardCharsets.UTF_8));
+        }
+    }
+
+    /** What takes long the first time, while another thread reads the settings. */
+    private static void prepare() {
+        LoggerFactory.getILoggerFactory();
+        try {
+            KeyFactory.getInstance("EC");
+            Mac.getInstance("HmacSHA256").init(new SecretKeySpec(new byte[1], "HmacSHA256"));
+            JSON.std.mapFrom("{\"ready\":[1]}");
+        } catch (GeneralSecurityException
+                | IOException unprepared) { // The node meets the same, and says it.
+        }
+    }
+
+    private static void end(Node node) {
+        try {
+            node.close();
+        } catch (IOException unclean) {
+            LoggerFactory.getLogger(RunNodeCommand.class).warn("ended uncleanly", unclean);
+        }
+    }
+}

@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli.node;
+
+import com.typesafe.config.ConfigRenderOptions;
+import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.disk.AtomicFile;
+import io.selvedge.driver.Commands;
+import io.selvedge.driver.ipsec.CharonSettings;
+import io.selvedge.file.BoundedFile;
+import io.selvedge.node.FlightRecordWriter;
+import io.selvedge.node.settings.NodeSettings;
+import io.selvedge.socket.LineClient;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipOutputStream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/**
+ * {@code selvedge support-bundle}: what somebody needs to help with a node (O2). It reads no key,
+ * and what looks like a secret in the rest is struck out.
+ */
+@Command(
+        name = "support-bundle",
+        description = {
+            "Gather what this machine and its node say into a zip: status, settings, logs, routes, filter,",
+            "tunnels. It has addresses and names, and no key, password, token or invitation."
+        },
+        footer = "  selvedge support-bundle --to edge1.zip")
+final class SupportBundleCommand implements Callable<Integer> {
+    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final int LOG_MAX = 2 << 20;
+    private static final Pattern SECRET =
+            Pattern.compile(
+                    "(?s)-----BEGIN [A-Z ]*PRIVATE KEY-----.*?(-----END [A-Z ]*-----|\\z)"
+                            + "|selvedge-join-[\\w-]+"
+                            + "|\\beyJ[\\w-]+\\.[\\w.-]+"
+                            + "|(?<=(?i:password)=)[^&\\s\"]+"
+                            + "|(?<=://)[^/@\\s:]+:[^/@\\s]+(?=@)");
+
+    private interface Source {
+        String read() throws IOException;
+    }
+
+    @Spec private CommandSpec spec = CommandSpec.create();
+    @Mixin private InstalledNode node = new InstalledNode();
+
+    @Option(
+            names = "--to",
+            required = true,
+            paramLabel = "FILE",
+            description = "The zip; '-' for the standard output.")
+    private String to = "";
+
+    @Override
+    public Integer call() throws IOException {
+        var bytes = new ByteArrayOutputStream();
+        var lacking = new ArrayList<String>();
+        try (var zip = new ZipOutputStream(bytes)) {
+            for (var source : sources(node.settings()).entrySet()) {
+                String text;
+                try {
+                    text = source.getValue().read();
+                } catch (IOException failed) {
+                    text = "not to be had: " + failed.getMessage() + "\n";
+                    lacking.add(source.getKey());
+                }
+                zip.putNextEntry(new ZipEntry(source.getKey()));
+                zip.write(redacted(text).getBytes(StandardCharsets.UTF_8));
+            }
+        }
+        if (to.equals("-")) {
+            bytes.writeTo(System.out);
+        } else {
+            AtomicFile.writeSecret(Path.of(to), bytes.toByteArray());
+        }
+        CommandSummary.print(
+                spec.commandLine().getErr(),
+                "the bundle has %d kB%s"
+                        .formatted(
+                                bytes.size() / 1000,
+                                lacking.isEmpty()
+                                        ? ""
+                                        : "; not to be had: " + String.join(", ", lacking)),
+                "it has this fabric's addresses and names: look into it before you hand it on");
+        return ExitCode.DONE.code();
+    }
+
+    static String redacted(String text) {
+        return SECRET.matcher(text).replaceAll("REDACTED");
+    }
+
+    private static SortedMap<String, Source> sources(NodeSettings settings) {
+        var sources = new TreeMap<String, Source>();
+        sources.put("version.txt", VersionCommand::line);
+        sources.put(
+                "settings.conf",
+                () ->
+                        settings.all()
+                                .root()
+                                .render(ConfigRenderOptions.concise().setFormatted(true)));
+        Map.of("status.json", "status", "checks.json", "checks", "metrics.txt", "metrics")
+                .forEach((file, line) ->
+                        sources.put(
+                                file,
+                                () ->
+                                        new String(
+                                                new LineClient(settings.socket(), PATIENCE)
+                                                        .ask(line),
+                                                StandardCharsets.UTF_8)));
+        sources.put(
+                "host/kernel.txt", said("cat", "/proc/version", "/proc/loadavg", "/proc/meminfo"));
+        sources.put("host/addresses.txt", said("ip", "-s", "-d", "address"));
+        sources.put("host/routes.txt", said("ip", "route", "show", "table", "all"));
+        sources.put("host/rules.txt", said("ip", "rule"));
+        sources.put("host/rules6.txt", said("ip", "-6", "rule"));
+        sources.put("host/nftables.txt", said("nft", "list", "ruleset"));
+        sources.put(
+                "host/sysctl.txt",
+                said("sysctl", "-a", "-r", "forward|rp_filter|accept_ra$|conntrack_(max|count)"));
+        sources.put("host/sockets.txt", said("ss", "-tulnp"));
+        sources.put(
+                "node.log", said("journalctl", "--unit=selvedge", "--lines=5000", "--no-pager"));
+        var flights = settings.dataDir().resolve(FlightRecordWriter.FOLDER);
+        for (var name : Objects.requireNonNullElse(flights.toFile().list(), new String[0])) {
+            sources.put(
+                    FlightRecordWriter.FOLDER + "/" + name,
+                    () -> BoundedFile.ending(flights.resolve(name), LOG_MAX));
+        }
+        for (var daemon : CharonSettings.all(settings.dataDir(), settings.charon()).reversed()) {
+            var name = daemon.directory().getFileName();
+            if (Files.exists(daemon.directory())) {
+                sources.put(name + "/log.txt", () -> BoundedFile.ending(daemon.log(), LOG_MAX));
+                sources.put(
+                        name + "/associations.txt",
+                        said(
+                                SwanctlCommand.command(daemon, List.of("--list-sas"))
+                                        .toArray(String[]::new)));
+            }
+        }
+        return sources;
+    }
+
+    private static Source said(String... command) {
+        return () -> new Commands(List.of(), PATIENCE).run("", command);
+    }
+}

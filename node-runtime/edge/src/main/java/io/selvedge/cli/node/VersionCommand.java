@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli.node;
+
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.OutputOption;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.Properties;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+
+/** {@code selvedge version}: which Selvedge this is, and on which Java it runs. */
+@Command(
+        name = "version",
+        description = "Tell which Selvedge this is, and on which Java it runs.",
+        footer = "  selvedge version -o json")
+public final class VersionCommand implements Callable<Integer> {
+    @Spec private CommandSpec spec = CommandSpec.create();
+
+    @Mixin private OutputOption output = new OutputOption();
+
+    @Override
+    public Integer call() throws IOException {
+        var facts = new LinkedHashMap<String, String>();
+        facts.put("version", version());
+        facts.put("java", Runtime.version().toString());
+        var line = line();
+        output.print(spec.commandLine().getOut(), () -> line, () -> facts);
+        return ExitCode.DONE.code();
+    }
+
+    /** What {@code --version} says of every command. */
+    static String line() throws IOException {
+        return "selvedge %s (Java %s)%n".formatted(version(), Runtime.version());
+    }
+
+    private static String version() throws IOException {
+        var properties = new Properties();
+        try (var in = VersionCommand.class.getResourceAsStream("version.properties")) {
+            if (in == null) {
+                throw new IOException("version.properties is not in the jar; build again");
+            }
+            properties.load(in);
+        }
+        return properties.getProperty("version", "unknown");
+    }
+}

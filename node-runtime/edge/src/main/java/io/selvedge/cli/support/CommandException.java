@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli.support;
+
+import org.jspecify.annotations.Nullable;
+
+/** A command cannot do what was asked; the message says why and what to do next. */
+public class CommandException extends RuntimeException {
+    private final ExitCode code;
+
+    public CommandException(ExitCode code, String message) {
+        this(code, message, null);
+    }
+
+    public CommandException(ExitCode code, String message, @Nullable Throwable cause) {
+        super(message, cause);
+        this.code = code;
+    }
+
+    public ExitCode code() {
+        return code;
+    }
+}

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli.support;
+
+import com.fasterxml.jackson.jr.ob.JSON;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TimeZone;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** An object of an answer of the API, and how its fields show in tables. */
+public record JsonView(Map<?, ?> fields) {
+    private static final DateTimeFormatter LOCAL =
+            DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss");
+
+    /** The same with other texts, however deep they stand. */
+    public JsonView with(UnaryOperator<String> news) {
+        return new JsonView((Map<?, ?>) Objects.requireNonNull(other(fields, news)));
+    }
+
+    private static @Nullable Object other(@Nullable Object value, UnaryOperator<String> news) {
+        return switch (value) {
+            case String text -> news.apply(text);
+            case List<?> list -> {
+                var others = new ArrayList<@Nullable Object>();
+                list.forEach(each -> others.add(other(each, news)));
+                yield others;
+            }
+            case Map<?, ?> map -> {
+                var others = new HashMap<Object, @Nullable Object>();
+                map.forEach((key, each) -> others.put(key, other(each, news)));
+                yield others;
+            }
+            case null, default -> value;
+        };
+    }
+
+    /** Empty when it is not there, or null. */
+    public String text(String field) {
+        return Objects.toString(fields.get(field), "");
+    }
+
+    /** In the own time zone. */
+    public String time(String field) {
+        var text = text(field);
+        return text.isEmpty() ? "" : time(Instant.parse(text));
+    }
+
+    public static String time(Instant instant) {
+        // The rules of a ZoneId are looked for in every jar, which takes a fifth of a command's
+        // time.
+        int offset = TimeZone.getDefault().getOffset(instant.toEpochMilli()) / 1_000;
+        return LOCAL.format(instant.atOffset(ZoneOffset.ofTotalSeconds(offset)));
+    }
+
+    public boolean flag(String field) {
+        return Boolean.TRUE.equals(fields.get(field));
+    }
+
+    public List<Double> numbers(String field) {
+        return fields.get(field) instanceof List<?> list
+                ? list.stream()
+                        .filter(Number.class::isInstance)
+                        .map(each -> ((Number) each).doubleValue())
+                        .toList()
+                : List.of();
+    }
+
+    public long number(String field) {
+        return fields.get(field) instanceof Number number ? number.longValue() : 0;
+    }
+
+    public @Nullable JsonView object(String field) {
+        return fields.get(field) instanceof Map<?, ?> map ? new JsonView(map) : null;
+    }
+
+    public List<JsonView> objects(String field) {
+        return fields.get(field) instanceof List<?> list
+                ? list.stream()
+                        .filter(Map.class::isInstance)
+                        .map(each -> new JsonView((Map<?, ?>) each))
+                        .toList()
+                : List.of();
+    }
+
+    public String list(String field) {
+        return String.join(",", texts(field));
+    }
+
+    public List<String> texts(String field) {
+        return fields.get(field) instanceof List<?> list
+                ? list.stream().map(String::valueOf).toList()
+                : List.of();
+    }
+
+    public String line() throws IOException {
+        return JSON.std.with(JSON.Feature.WRITE_NULL_PROPERTIES).asString(fields);
+    }
+}

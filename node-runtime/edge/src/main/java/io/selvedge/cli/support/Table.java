@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli.support;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+
+/** Rows of text in columns as wide as their widest cell; the first row is the head. */
+public final class Table {
+    private static final int GAP = 2;
+    private static final Pattern BREAK = Pattern.compile("(?<=[ ,])");
+
+    private final List<List<String>> rows = new ArrayList<>();
+
+    public Table(String... head) {
+        rows.add(List.of(head));
+    }
+
+    public Table row(String... cells) {
+        rows.add(List.of(cells));
+        return this;
+    }
+
+    public Table row(List<String> cells) {
+        rows.add(List.copyOf(cells));
+        return this;
+    }
+
+    /** Without columns in which no row says anything, and empty where there is no row. */
+    public String filled() {
+        var body = rows.subList(1, rows.size());
+        var said =
+                IntStream.range(0, rows.getFirst().size())
+                        .filter(column -> body.stream().anyMatch(row -> !row.get(column).isEmpty()))
+                        .boxed()
+                        .toList();
+        var filled = new Table();
+        filled.rows.clear();
+        rows.forEach(row -> filled.row(said.stream().map(row::get).toList()));
+        return body.isEmpty() ? "" : filled.toString();
+    }
+
+    @Override
+    public String toString() {
+        return within(Integer.getInteger("selvedge.columns", Integer.MAX_VALUE));
+    }
+
+    /** With the widest cells in several lines where it would be wider than a terminal. */
+    String within(int columns) {
+        var widths = new ArrayList<Integer>();
+        var least = new ArrayList<Integer>();
+        for (var row : rows) {
+            for (int column = 0; column < row.size(); column++) {
+                if (column == widths.size()) {
+                    widths.add(0);
+                    least.add(0);
+                }
+                var cell = row.get(column);
+                widths.set(column, Math.max(widths.get(column), cell.length()));
+                least.set(column, Math.max(least.get(column), longest(lines(cell, 0))));
+            }
+        }
+        narrow(widths, least, columns);
+        var text = new StringBuilder();
+        rows.forEach(row -> write(text, row, widths));
+        return text.toString();
+    }
+
+    private static void narrow(List<Integer> widths, List<Integer> least, int columns) {
+        int excess = widths.stream().mapToInt(width -> width + GAP).sum() - GAP - columns;
+        for (; excess > 0; excess--) {
+            int widest = -1;
+            for (int column = 0; column < widths.size(); column++) {
+                if (widths.get(column) > least.get(column)
+                        && (widest < 0 || widths.get(column) > widths.get(widest))) {
+                    widest = column;
+                }
+            }
+            if (widest < 0) {
+                return;
+            }
+            widths.set(widest, widths.get(widest) - 1);
+        }
+    }
+
+    private static void write(StringBuilder text, List<String> row, List<Integer> widths) {
+        var cells = new ArrayList<List<String>>();
+        for (int column = 0; column < row.size(); column++) {
+            cells.add(lines(row.get(column), widths.get(column)));
+        }
+        int height = cells.stream().mapToInt(List::size).max().orElse(0);
+        for (int i = 0; i < height; i++) {
+            var line = new StringBuilder();
+            for (int column = 0; column < row.size(); column++) {
+                var cell = cells.get(column);
+                var part = i < cell.size() ? cell.get(i) : "";
+                line.append(part).append(" ".repeat(widths.get(column) - part.length() + GAP));
+            }
+            text.append(line.toString().stripTrailing()).append('\n');
+        }
+    }
+
+    /** Breaks behind words, and behind commas; what is longer than a line has one of its own. */
+    private static List<String> lines(String cell, int width) {
+        if (width > 0 && cell.length() <= width) {
+            return List.of(cell);
+        }
+        var lines = new ArrayList<String>();
+        var line = new StringBuilder();
+        for (var word : BREAK.split(cell, -1)) {
+            if (!line.isEmpty() && line.length() + word.stripTrailing().length() > width) {
+                lines.add(line.toString().stripTrailing());
+                line.setLength(0);
+            }
+            line.append(word);
+        }
+        lines.add(line.toString().stripTrailing());
+        return lines;
+    }
+
+    private static int longest(List<String> lines) {
+        return lines.stream().mapToInt(String::length).max().orElse(0);
+    }
+}

@@ -1,9 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-// Copyright the Selvedge authors
-/**
- * What all commands share: how they end, fail, print and are asked for help. Knows none of them.
- */
-@NullMarked
-package io.selvedge.command;
-
-import org.jspecify.annotations.NullMarked;

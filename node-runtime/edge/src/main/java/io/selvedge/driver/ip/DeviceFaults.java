@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.ip;
+
+import static io.selvedge.driver.ip.IpListing.number;
+import static io.selvedge.driver.ip.IpListing.text;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.plan.Diff;
+import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.IpResource;
+import io.selvedge.plan.IpResource.PodBridge;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * What keeps a device of ours from carrying although it is there and has its addresses, and what
+ * mends that. The devices of others, as the bridge of another CNI, have none.
+ *
+ * @param links as {@code ip -j -d address show} lists them
+ * @param routes the kernel's own, as {@code ip -j -d route show} lists them
+ * @param values of those {@link #settings} that there are
+ * @param v6 whether the fabric has IPv6
+ */
+record DeviceFaults(
+        List<Map<String, Object>> links,
+        List<Map<String, Object>> routes,
+        Map<String, String> values,
+        boolean v6) {
+    private static final Set<String> TUNNELS = Set.of("tun", "xfrm");
+
+    /** The names of the kernel's settings that are looked at for a device. */
+    static List<String> settings(String device) {
+        return Stream.concat(Stream.of(v6Disabled(device)), announcing(device)).toList();
+    }
+
+    /** What is to be written before the addresses of a difference can be given. */
+    static List<String> v6Enabled(Diff<IpResource> diff) {
+        return diff.add().stream()
+                .flatMap(planned ->
+                        switch (planned.resource()) {
+                            case IpResource.Address(var address, var device) when address.isV6() ->
+                                    Stream.of(device);
+                            case PodBridge(var name, var pods)
+                                    when pods.stream().anyMatch(Cidr::isV6) ->
+                                    Stream.of(name);
+                            default -> Stream.<String>of();
+                        })
+                .distinct()
+                .map(device -> v6Disabled(device) + "=0")
+                .toList();
+    }
+
+    private static String v6Disabled(String device) {
+        return "net.ipv6.conf." + device + ".disable_ipv6";
+    }
+
+    /** By which a bridge that gets another hardware address tells its pods. */
+    private static Stream<String> announcing(String device) {
+        return Stream.of(
+                "net.ipv4.conf." + device + ".arp_notify",
+                "net.ipv6.conf." + device + ".ndisc_notify");
+    }
+
+    boolean spare(String device) {
+        return ofLinks(links, device).isEmpty()
+                && ofBridge(device).isEmpty()
+                && sysctls(device).isEmpty();
+    }
+
+    /**
+     * Lines for {@code ip -batch} that go before addresses: too small a device takes none of IPv6.
+     */
+    static List<String> ofLinks(List<Map<String, Object>> links, String device) {
+        var lines = new ArrayList<String>();
+        if (tunnel(links, device)
+                .anyMatch(link ->
+                        !IpListing.isUp(link) || number(link, "mtu") != HostConfig.TUNNEL_MTU)) {
+            lines.add("link set dev %s mtu %d up".formatted(device, HostConfig.TUNNEL_MTU));
+        }
+        var ports = links.stream().filter(link -> text(link, "master").equals(device)).toList();
+        long mtu =
+                ports.stream()
+                        .mapToLong(port -> number(port, "mtu"))
+                        .reduce(HostConfig.TUNNEL_MTU, Math::min);
+        for (var bridge : bridge(links, device).toList()) {
+            if (IpListing.hasFlag(bridge, "NOARP")) {
+                lines.add("link set dev " + device + " arp on");
+            }
+            ports.stream()
+                    .filter(IpListing::isDisabledPort)
+                    .forEach(port ->
+                            lines.add(
+                                    "link set dev %s type bridge_slave state 3"
+                                            .formatted(text(port, "ifname"))));
+            if (number(bridge, "mtu") < mtu) {
+                lines.add("link set dev %s mtu %d".formatted(device, mtu));
+            }
+            ports.stream()
+                    .filter(port ->
+                            text(port, "ifname").startsWith("veth") && !IpListing.isUp(port))
+                    .forEach(port -> lines.add("link set dev " + text(port, "ifname") + " up"));
+        }
+        return lines;
+    }
+
+    /** Lines for {@code ip -batch} that follow its addresses. */
+    List<String> ofBridge(String device) {
+        var podCidrs =
+                IpListing.podBridges(links)
+                        .filter(bridge -> bridge.name().equals(device))
+                        .flatMap(bridge -> bridge.podCidrs().stream())
+                        .toList();
+        var lines = new ArrayList<String>();
+        podCidrs.stream()
+                .filter(pods -> !isRouted(pods, device))
+                .forEach(pods -> lines.add(connected(pods, device)));
+        // Without one it asks for no neighbour to whom it forwards (RFC 4861, 7.2.2).
+        if (podCidrs.stream().anyMatch(Cidr::isV6)
+                && bridge(links, device).noneMatch(IpListing::hasLinkLocal)) {
+            lines.add("address replace fe80::53/64 dev %s nodad".formatted(device));
+        }
+        return lines;
+    }
+
+    /** Settings to write, {@code name=value}. */
+    List<String> sysctls(String device) {
+        return Stream.concat(
+                        tunnel(links, device)
+                                .filter(_ -> v6)
+                                .flatMap(_ -> unless(v6Disabled(device), "0")),
+                        bridge(links, device)
+                                .flatMap(_ -> announcing(device))
+                                .flatMap(name -> unless(name, "1")))
+                .toList();
+    }
+
+    private Stream<String> unless(String name, String value) {
+        return values.getOrDefault(name, value).equals(value)
+                ? Stream.of()
+                : Stream.of(name + "=" + value);
+    }
+
+    private static Stream<Map<String, Object>> tunnel(
+            List<Map<String, Object>> links, String device) {
+        return links.stream()
+                .filter(link ->
+                        text(link, "ifname").equals(device)
+                                && TUNNELS.contains(IpListing.kind(link)));
+    }
+
+    private static Stream<Map<String, Object>> bridge(
+            List<Map<String, Object>> links, String device) {
+        return links.stream()
+                .filter(link ->
+                        text(link, "ifname").equals(device)
+                                && text(link, "ifalias").equals(IpDriver.PODS_ALIAS));
+    }
+
+    private boolean isRouted(Cidr pods, String device) {
+        return routes.stream()
+                .filter(route ->
+                        text(route, "dev").equals(device) && text(route, "table").equals("main"))
+                .anyMatch(route ->
+                        IpListing.cidr(text(route, "dst"), null, route.containsKey("pref"))
+                                .equals(pods));
+    }
+
+    /** As the kernel lays it with an address: behind another's to the same prefix, which stays. */
+    private static String connected(Cidr pods, String device) {
+        return "route append %s dev %s proto kernel %s"
+                .formatted(
+                        pods,
+                        device,
+                        pods.isV6() ? "metric 256" : "scope link src " + pods.gateway());
+    }
+}

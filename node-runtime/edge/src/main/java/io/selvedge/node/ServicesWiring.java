@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node;
+
+import akka.actor.typed.Behavior;
+import io.selvedge.driver.Commands;
+import io.selvedge.driver.ip.KernelMonitor;
+import io.selvedge.driver.nft.service.NftServiceTable;
+import io.selvedge.driver.pods.HostPods;
+import io.selvedge.node.core.NodeInput;
+import io.selvedge.node.dns.DnsController;
+import io.selvedge.node.services.ServicesActor;
+import io.selvedge.node.settings.NodeSettings;
+import io.selvedge.node.status.OperationLedger;
+import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.plan.HostConfig;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** Puts the actor of services together from what the machine has. */
+final class ServicesWiring {
+    private ServicesWiring() {}
+
+    static Behavior<ServicesActor.Command> of(
+            NodeSettings settings,
+            KernelMonitor kernel,
+            OperationLedger ledger,
+            StatusRegistry board,
+            Consumer<NodeInput> core,
+            DnsController names) {
+        var own = settings.services();
+        var leases = settings.cniIpamDir().resolve(HostConfig.NETWORK);
+        return ServicesActor.create(
+                new ServicesActor.Parts(
+                        own.enabled(),
+                        touched -> {
+                            var table =
+                                    new NftServiceTable(
+                                            new Commands(List.of()), settings.dataDir());
+                            kernel.onTouch(
+                                    NftServiceTable.NAME,
+                                    sender -> {
+                                        if (sender != table.port()) {
+                                            touched.run();
+                                        }
+                                    });
+                            return table;
+                        },
+                        new HostPods(leases, own.runtimes(), own.kubelets(), own.cniResults()),
+                        leases,
+                        ledger,
+                        board,
+                        core,
+                        names::keep));
+    }
+}

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.health;
+
+import io.selvedge.driver.nft.PacketTrace.Flow;
+import io.selvedge.model.IpAddress;
+
+/** From where to where packets prove that a peer is reached. */
+record ProbeTarget(ProbeSource from, IpAddress target) {
+    Flow there() {
+        return new Flow(from.source(), target);
+    }
+}

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.health;
+
+import io.selvedge.driver.Commands;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Subject;
+import io.selvedge.plan.IpResource.ProbePod;
+import io.selvedge.plan.PeerPlan;
+import io.selvedge.plan.Plan;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The ways by which packets prove that peers are reached. Owned by one thread. */
+final class ProbeTargets {
+    private final Commands host;
+    private final Commands pod;
+    private final Map<Subject, List<ProbeTarget>> known = new HashMap<>();
+    private @Nullable Plan knownOf;
+
+    /**
+     * @param host runs programs on the node
+     * @param pod runs programs in the probe pod
+     */
+    ProbeTargets(Commands host, Commands pod) {
+        this.host = host;
+        this.pod = pod;
+    }
+
+    /** As pods' packets go, in each family that both ends have; else between the nodes. */
+    @SuppressWarnings(
+            "ReferenceEquality") // asked of thousands each second, and a plan stays for long
+    List<ProbeTarget> of(Plan plan, PeerPlan peer) {
+        if (plan != knownOf) {
+            knownOf = plan;
+            known.clear();
+        }
+        return known.computeIfAbsent(peer.peer(), _ -> find(plan, peer));
+    }
+
+    private List<ProbeTarget> find(Plan plan, PeerPlan peer) {
+        var ways = new ArrayList<ProbeTarget>();
+        for (var there : peer.pods()) {
+            plan.cloud().gateways().stream()
+                    .filter(own -> own.isV6() == there.isV6())
+                    .forEach(own -> ways.add(new ProbeTarget(new ProbeSource(own, host), there)));
+            ownPods(plan)
+                    .filter(own -> own.isV6() == there.isV6())
+                    .findFirst()
+                    .ifPresent(own -> ways.add(new ProbeTarget(new ProbeSource(own, pod), there)));
+        }
+        return ways.isEmpty() ? List.of(ofNodes(plan, peer)) : List.copyOf(ways);
+    }
+
+    /** Between their fabric addresses; for any thread. */
+    ProbeTarget ofNodes(Plan plan, PeerPlan peer) {
+        var own = Objects.requireNonNull(plan.ownAddress(), "peers without an own address");
+        return new ProbeTarget(new ProbeSource(own, host), peer.address());
+    }
+
+    /**
+     * Where a node goes to several connectors: their fabric addresses, by what is probed behind
+     * each.
+     */
+    Map<IpAddress, IpAddress> behindConnectors(Plan plan) {
+        var behind = new HashMap<IpAddress, IpAddress>();
+        for (var peer : plan.peers().values()) {
+            var connection = peer.connection();
+            if (peer.kind() == PeerPlan.Kind.CONNECTOR
+                    && connection != null
+                    && connection.initiator()
+                    && connection.transit() != null
+                    && isOfPods(of(plan, peer).getFirst())) {
+                behind.put(of(plan, peer).getFirst().target(), peer.address());
+            }
+        }
+        return behind;
+    }
+
+    /** Whether a way is that of pods. */
+    boolean isOfPods(ProbeTarget way) {
+        return way.from().commands().equals(pod);
+    }
+
+    private static Stream<IpAddress> ownPods(Plan plan) {
+        return plan.ip().values().stream()
+                .flatMap(planned ->
+                        planned.resource() instanceof ProbePod(_, var cidrs)
+                                ? cidrs.stream()
+                                : Stream.of())
+                .map(cidr -> Objects.requireNonNull(cidr.probe()));
+    }
+}

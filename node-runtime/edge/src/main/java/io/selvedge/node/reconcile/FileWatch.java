@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.reconcile;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * Tells when a file or a folder became another, came or went. By looking, which also serves where a
+ * folder is yet to come, or is replaced.
+ */
+public final class FileWatch implements AutoCloseable {
+    private final Thread thread;
+
+    /** Runs the listener in a thread of its own, at most once in a pause. */
+    public FileWatch(List<Path> paths, Duration pause, Runnable listener) {
+        var first = stamps(paths);
+        thread =
+                Thread.ofVirtual()
+                        .name("file-watch")
+                        .start(() -> watch(paths, first, pause, listener));
+    }
+
+    private static void watch(
+            List<Path> paths, List<Object> first, Duration pause, Runnable listener) {
+        try {
+            for (var known = first; ; ) {
+                Thread.sleep(pause);
+                var now = stamps(paths);
+                if (!now.equals(known)) {
+                    known = now;
+                    listener.run();
+                }
+            }
+        } catch (InterruptedException closed) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private static List<Object> stamps(List<Path> paths) {
+        return paths.stream().map(FileWatch::stamp).toList();
+    }
+
+    private static Object stamp(Path path) {
+        try {
+            var seen = Files.readAttributes(path, BasicFileAttributes.class);
+            return List.of(seen.lastModifiedTime(), seen.size());
+        } catch (IOException none) {
+            return List.of();
+        }
+    }
+
+    @Override
+    public void close() {
+        thread.interrupt();
+    }
+}

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.replication;
+
+import io.selvedge.model.Bytes;
+import io.selvedge.model.IpAddress;
+import io.selvedge.node.report.Transport;
+import io.selvedge.node.status.Faults;
+import io.selvedge.replication.record.Envelope;
+import io.selvedge.socket.DatagramListener;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
+import java.nio.channels.DatagramChannel;
+import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Datagrams between fabric addresses, which only tunnels carry: of gossip, and of reports. A
+ * datagram that cannot be sent is lost, as any may be. While another program holds the port, all
+ * are: then it is said, and tried again every second; so it is when the channel was closed by an
+ * interrupt of whoever sent. Thread-safe.
+ */
+public final class GossipSocket implements Transport {
+    private static final Logger LOG = LoggerFactory.getLogger(GossipSocket.class);
+    private static final Duration PAUSE = Duration.ofSeconds(1);
+
+    private final InetSocketAddress own;
+    private final String name;
+    private final BiConsumer<IpAddress, Bytes> received;
+    private final Faults faults;
+    private volatile @Nullable DatagramChannel channel;
+    private boolean closed;
+
+    private GossipSocket(
+            InetSocketAddress own,
+            String name,
+            BiConsumer<IpAddress, Bytes> received,
+            Faults faults) {
+        this.own = own;
+        this.name = name;
+        this.received = received;
+        this.faults = faults;
+    }
+
+    /**
+     * Binds to the fabric address and listens, now or as soon as the port is free.
+     *
+     * @param name of the thread that listens, and of the fault while it can't
+     * @param received told the sender and the bytes, by a thread of the socket's own
+     */
+    public static GossipSocket open(
+            IpAddress own,
+            int port,
+            String name,
+            BiConsumer<IpAddress, Bytes> received,
+            Faults faults) {
+        var address = new InetSocketAddress(own.toInetAddress(), port);
+        var socket = new GossipSocket(address, name, received, faults);
+        if (!socket.bind()) {
+            socket.bindSoon();
+        }
+        return socket;
+    }
+
+    private void bindSoon() {
+        Thread.ofVirtual()
+                .name(name + "-binds")
+                .start(() -> {
+                    while (!bind()) {
+                        LockSupport.parkNanos(PAUSE.toNanos());
+                    }
+                });
+    }
+
+    private synchronized void replace(DatagramChannel gone) {
+        if (gone.equals(channel) && !closed) {
+            channel = null;
+            bindSoon();
+        }
+    }
+
+    /** True when nothing is left to do. */
+    private synchronized boolean bind() {
+        if (closed) {
+            return true;
+        }
+        try {
+            var opened = DatagramChannel.open();
+            try {
+                opened.bind(own);
+            } catch (IOException taken) {
+                opened.close();
+                throw taken;
+            }
+            DatagramListener.start(
+                    opened,
+                    name,
+                    Envelope.SIZE_MAX + 1, // so that a longer one is seen to be too long
+                    (from, datagram) ->
+                            received.accept(
+                                    IpAddress.of(from.getAddress().getAddress()), datagram));
+            channel = opened;
+            faults.clear(name);
+            return true;
+        } catch (IOException taken) {
+            faults.say(
+                    name,
+                    "UDP port %d on %s: %s; end the program that holds it (ss -lunp)"
+                            .formatted(
+                                    own.getPort(),
+                                    own.getAddress().getHostAddress(),
+                                    taken.getMessage()));
+            return false;
+        }
+    }
+
+    @Override
+    public void send(IpAddress to, Bytes datagram) {
+        var open = channel;
+        if (open == null) {
+            return;
+        }
+        try {
+            open.send(
+                    ByteBuffer.wrap(datagram.toArray()),
+                    new InetSocketAddress(to.toInetAddress(), own.getPort()));
+        } catch (ClosedChannelException interrupted) {
+            replace(open);
+        } catch (IOException lost) {
+            LOG.atDebug().addKeyValue("to", to).log("datagram lost: {}", lost.getMessage());
+        }
+    }
+
+    @Override
+    public synchronized void close() throws IOException {
+        closed = true;
+        faults.clear(name);
+        if (channel != null) {
+            channel.close();
+        }
+    }
+}

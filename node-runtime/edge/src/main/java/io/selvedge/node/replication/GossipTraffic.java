@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.replication;
+
+import io.selvedge.model.Bytes;
+import io.selvedge.node.status.StatusRegistry.Gossiped;
+import io.selvedge.replication.index.RecordSet;
+
+/** Counts the datagrams of gossip. Owned by one thread. */
+final class GossipTraffic {
+    private long sent;
+    private long sentBytes;
+    private long received;
+    private long receivedBytes;
+
+    void sent(Bytes datagram) {
+        sent++;
+        sentBytes += datagram.size();
+    }
+
+    void received(Bytes datagram) {
+        received++;
+        receivedBytes += datagram.size();
+    }
+
+    /** All so far, and what is held now. */
+    Gossiped beside(RecordSet records) {
+        return new Gossiped(
+                records.size(), records.bytes(), sent, sentBytes, received, receivedBytes);
+    }
+}

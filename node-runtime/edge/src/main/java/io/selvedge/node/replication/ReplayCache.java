@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.replication;
+
+import io.selvedge.model.Bytes;
+import io.selvedge.replication.gossip.BoundedCache;
+import io.selvedge.replication.record.Sha256;
+import java.time.Duration;
+import java.time.Instant;
+
+/**
+ * The announcements that were taken lately. The same again says nothing new, whoever sends it, and
+ * must not take the room of one that does. Owned by one thread.
+ */
+final class ReplayCache {
+    /** Shorter than the time between two announcements of a node. */
+    static final Duration LATELY = Duration.ofSeconds(5);
+
+    private static final int MAX = 4_096;
+
+    private final BoundedCache<Bytes, Instant> taken = new BoundedCache<>(MAX);
+
+    boolean hold(Bytes announcement, Instant now) {
+        var at = taken.get(Sha256.of(announcement));
+        return at != null && Duration.between(at, now).compareTo(LATELY) < 0;
+    }
+
+    void add(Bytes announcement, Instant now) {
+        taken.put(Sha256.of(announcement), now);
+    }
+}

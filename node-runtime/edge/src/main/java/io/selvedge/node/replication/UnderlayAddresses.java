@@ -1,0 +1,276 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.replication;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
+import io.selvedge.node.settings.NodeSettings;
+import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostNetwork;
+import io.selvedge.plan.Uplink;
+import java.io.IOException;
+import java.net.NetworkInterface;
+import java.net.SocketException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The addresses of this machine, without those on devices that Selvedge made. */
+public final class UnderlayAddresses {
+    /** The main table's routes of IPv4 (proc(5)), whose fields are these. */
+    private static final Path ROUTES = Path.of("/proc/net/route");
+
+    private static final String NONE = "00000000";
+
+    private static final int DESTINATION = 1;
+    private static final int GATEWAY = 2;
+    private static final int METRIC = 6;
+    private static final int MASK = 7;
+
+    /** The same of IPv6, of all tables, and in hex throughout. */
+    private static final Path ROUTES_IPV6 = Path.of("/proc/net/ipv6_route");
+
+    private static final int PREFIX_LENGTH = 1;
+    private static final int NEXT_HOP = 4;
+    private static final int METRIC_IPV6 = 5;
+    private static final int FLAGS = 8;
+    private static final int DEVICE = 9;
+
+    /** RTF_REJECT and RTF_LOCAL of linux/ipv6_route.h. */
+    private static final int NO_WAY_OUT = 0x0200 | 0x80000000;
+
+    private static final Path ADDRESSES_IPV6 = Path.of("/proc/net/if_inet6");
+    private static final int ADDRESS_FLAGS = 4;
+
+    /** IFA_F_TEMPORARY, DADFAILED, DEPRECATED and TENTATIVE of linux/if_addr.h. */
+    private static final int UNFIT = 0x01 | 0x08 | 0x20 | 0x40;
+
+    private final Set<String> ownDevices;
+
+    private UnderlayAddresses(Set<String> ownDevices) {
+        this.ownDevices = Set.copyOf(ownDevices);
+    }
+
+    public static UnderlayAddresses besides(NodeSettings settings) {
+        return new UnderlayAddresses(settings.ownDevices());
+    }
+
+    /**
+     * The prefixes that they are of, and those that devices lead to without a router, as those of a
+     * VPN do; one address alone is none.
+     */
+    public HostNetwork prefixes() throws IOException {
+        var routes = Files.readAllLines(ROUTES);
+        var routesOfIpv6 = routesOfIpv6();
+        var prefixes = onLink(routes, ownDevices);
+        prefixes.addAll(onLinkOfIpv6(routesOfIpv6, ownDevices));
+        for (var device : NetworkInterface.networkInterfaces().toList()) {
+            if (device.isUp() && !device.isLoopback() && !ownDevices.contains(device.getName())) {
+                for (var each : device.getInterfaceAddresses()) {
+                    var address = IpAddress.of(each.getAddress().getAddress());
+                    int length = each.getNetworkPrefixLength();
+                    if (address.isOfUseToOthers() && length < address.bits()) {
+                        prefixes.add(Cidr.of(address, length));
+                    }
+                }
+            }
+        }
+        return new HostNetwork(prefixes, routers(routes, routesOfIpv6));
+    }
+
+    /**
+     * Its default routes whose devices have a carrier and an address; of a family, the best first.
+     */
+    public List<Uplink> uplinks() throws IOException {
+        var uplinks = new ArrayList<Uplink>();
+        var unfit = unfit();
+        for (var route : defaults(Files.readAllLines(ROUTES), routesOfIpv6())) {
+            var device =
+                    ownDevices.contains(route.device())
+                            ? null
+                            : NetworkInterface.getByName(route.device());
+            if (device != null && device.isUp()) {
+                var router = route.router();
+                device.inetAddresses()
+                        .map(inet -> IpAddress.of(inet.getAddress()))
+                        .filter(address ->
+                                address.isV6() == route.v6()
+                                        && address.isOfUseToOthers()
+                                        && !unfit.contains(address))
+                        .min(
+                                Comparator.comparing((IpAddress address) ->
+                                                router == null
+                                                        || !Cidr.of(
+                                                                        address,
+                                                                        address.isV6() ? 64 : 24)
+                                                                .contains(router))
+                                        .thenComparing(Comparator.naturalOrder()))
+                        .filter(address ->
+                                uplinks.stream()
+                                        .noneMatch(known -> known.address().equals(address)))
+                        .ifPresent(address ->
+                                uplinks.add(new Uplink(route.device(), address, router)));
+            }
+        }
+        return uplinks;
+    }
+
+    /** Addresses of IPv6 that are no source to be held on to. */
+    private static Set<IpAddress> unfit() throws IOException {
+        return Files.notExists(ADDRESSES_IPV6)
+                ? Set.of()
+                : Files.readAllLines(ADDRESSES_IPV6).stream()
+                        .map(line -> line.split(" +", -1))
+                        .filter(field -> (Integer.parseInt(field[ADDRESS_FLAGS], 16) & UNFIT) != 0)
+                        .map(field -> addressOfIpv6(field[0]))
+                        .collect(Collectors.toSet());
+    }
+
+    record Default(boolean v6, long metric, String device, @Nullable IpAddress router) {}
+
+    static List<Default> defaults(List<String> routes, List<String> routesOfIpv6) {
+        var all = new ArrayList<Default>();
+        for (var line : routes) {
+            var field = line.split("\t", -1);
+            if (field.length > MASK && field[MASK].equals(NONE) && !field[0].equals("*")) {
+                all.add(
+                        new Default(
+                                false,
+                                Long.parseLong(field[METRIC]),
+                                field[0],
+                                field[GATEWAY].equals(NONE) ? null : address(field[GATEWAY])));
+            }
+        }
+        for (var line : routesOfIpv6) {
+            var field = line.split(" +", -1);
+            if (field.length > DEVICE
+                    && field[PREFIX_LENGTH].equals("00")
+                    && !isByUplink(field)
+                    && (Integer.parseUnsignedInt(field[FLAGS], 16) & NO_WAY_OUT) == 0) {
+                all.add(
+                        new Default(
+                                true,
+                                Long.parseLong(field[METRIC_IPV6], 16),
+                                field[DEVICE],
+                                field[NEXT_HOP].matches("0+")
+                                        ? null
+                                        : addressOfIpv6(field[NEXT_HOP])));
+            }
+        }
+
+        all.sort(Comparator.comparing(Default::v6).thenComparingLong(Default::metric));
+        return all;
+    }
+
+    private static List<String> routesOfIpv6() throws IOException {
+        return Files.exists(ROUTES_IPV6) ? Files.readAllLines(ROUTES_IPV6) : List.of();
+    }
+
+    /** Of several routes to a prefix, the kernel lists the best first. */
+    static SortedMap<Cidr, HostNetwork.Router> routers(
+            List<String> routes, List<String> routesOfIpv6) {
+        var routers = new TreeMap<Cidr, HostNetwork.Router>();
+        for (var line : routes.subList(1, routes.size())) {
+            var field = line.split("\t", -1);
+            if (field.length > MASK && !field[GATEWAY].equals(NONE)) {
+                int length = Integer.bitCount(Integer.parseUnsignedInt(field[MASK], 16));
+                routers.putIfAbsent(
+                        Cidr.of(address(field[DESTINATION]), length),
+                        new HostNetwork.Router(address(field[GATEWAY]), field[0]));
+            }
+        }
+        for (var line : routesOfIpv6) {
+            var field = line.split(" +", -1);
+            if (field.length > DEVICE
+                    && field[NEXT_HOP].chars().anyMatch(digit -> digit != '0')
+                    && !isByUplink(field)) {
+                routers.putIfAbsent(
+                        Cidr.of(
+                                addressOfIpv6(field[0]),
+                                Integer.parseInt(field[PREFIX_LENGTH], 16)),
+                        new HostNetwork.Router(addressOfIpv6(field[NEXT_HOP]), field[DEVICE]));
+            }
+        }
+        routers.keySet().removeIf(prefix -> prefix.length() == 0);
+        return routers;
+    }
+
+    /** One of our own, which the kernel lists among the host's. */
+    private static boolean isByUplink(String[] route) {
+        return Long.parseLong(route[METRIC_IPV6], 16) == HostConfig.UPLINK_METRIC;
+    }
+
+    private static IpAddress addressOfIpv6(String hex) {
+        return IpAddress.of(HexFormat.of().parseHex(hex));
+    }
+
+    /** Those of routes to devices, without what is unreachable. */
+    static SortedSet<Cidr> onLink(List<String> routes, Set<String> ownDevices) {
+        var prefixes = new TreeSet<Cidr>();
+        for (var line : routes) {
+            var field = line.split("\t", -1);
+            if (field.length > MASK
+                    && field[GATEWAY].equals(NONE)
+                    && !field[DESTINATION].equals(NONE)
+                    && !field[0].equals("*")
+                    && !ownDevices.contains(field[0])) {
+                int length = Integer.bitCount(Integer.parseUnsignedInt(field[MASK], 16));
+                if (length < Integer.SIZE) {
+                    prefixes.add(Cidr.of(address(field[DESTINATION]), length));
+                }
+            }
+        }
+        return prefixes;
+    }
+
+    static SortedSet<Cidr> onLinkOfIpv6(List<String> routes, Set<String> ownDevices) {
+        var prefixes = new TreeSet<Cidr>();
+        for (var line : routes) {
+            var field = line.split(" +", -1);
+            if (field.length > DEVICE
+                    && field[NEXT_HOP].chars().allMatch(digit -> digit == '0')
+                    && !isByUplink(field)
+                    && (Integer.parseUnsignedInt(field[FLAGS], 16) & NO_WAY_OUT) == 0
+                    && !ownDevices.contains(field[DEVICE])) {
+                int length = Integer.parseInt(field[PREFIX_LENGTH], 16);
+                var address = addressOfIpv6(field[0]);
+                if (length > 0 && length < address.bits() && address.isOfUseToOthers()) {
+                    prefixes.add(Cidr.of(address, length));
+                }
+            }
+        }
+        return prefixes;
+    }
+
+    /** The kernel prints the bytes of an address as one number of its own order. */
+    private static IpAddress address(String hex) {
+        int number = Integer.parseUnsignedInt(hex, 16);
+        var bytes = ByteBuffer.allocate(Integer.BYTES).order(ByteOrder.nativeOrder());
+        return IpAddress.of(bytes.putInt(number).array());
+    }
+
+    /** All of them, sorted. */
+    List<IpAddress> now() throws SocketException {
+        var addresses = new TreeSet<IpAddress>();
+        for (var device : NetworkInterface.networkInterfaces().toList()) {
+            if (device.isUp() && !device.isLoopback() && !ownDevices.contains(device.getName())) {
+                device.inetAddresses()
+                        .map(inet -> IpAddress.of(inet.getAddress()))
+                        .forEach(addresses::add);
+            }
+        }
+        return List.copyOf(addresses);
+    }
+}

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.OutputOption;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+class HintsTest {
+    private final StringWriter out = new StringWriter();
+    private final StringWriter err = new StringWriter();
+
+    /** Prints what it is told to, on a fabric that it is told of. */
+    @SuppressWarnings("UnusedVariable") // the parser looks at them
+    @Command(name = "say")
+    private static final class Say implements Runnable {
+        @Spec private CommandSpec spec = CommandSpec.create();
+        @Mixin private NodeSocket node = new NodeSocket();
+        @Mixin private OutputOption output = new OutputOption();
+
+        @Option(names = "--lab")
+        private @Nullable String lab;
+
+        @Parameters(arity = "1..*")
+        private String[] text = {};
+
+        @Override
+        public void run() {
+            spec.commandLine().getOut().println(text[0]);
+            throw new CommandException(ExitCode.FAILED, text[0]);
+        }
+    }
+
+    @Test
+    void commandsAreAboutTheSameFabric() {
+        assertSaid("see 'selvedge say it', or ask", "see 'selvedge say it --lab demo', or ask");
+        assertSaid("to see why: selvedge say a b", "to see why: selvedge say a b --lab demo");
+        assertSaid("in a pod: selvedge say a -- ls", "in a pod: selvedge say a --lab demo -- ls");
+    }
+
+    @Test
+    void whatHasNoSuchOptionOrHasItStaysAsItIs() {
+        assertSaid("see 'selvedge version'", "see 'selvedge version'");
+        assertSaid("see 'selvedge say --lab b'", "see 'selvedge say --lab b'");
+        assertSaid("selvedge says: all is well", "selvedge says: all is well");
+    }
+
+    @Test
+    void programsReadWhatWasSaid() {
+        run("say", "see 'selvedge say'", "--socket", "/s", "-o", "json");
+        assertThat(out).hasToString("see 'selvedge say'\n");
+        assertThat(err).hasToString("selvedge: see 'selvedge say --socket /s'\n");
+    }
+
+    private void assertSaid(String text, String printed) {
+        run("say", "--lab", "demo", "--", text);
+        assertThat(out).hasToString(printed + "\n");
+        assertThat(err).hasToString("selvedge: " + printed + "\n");
+    }
+
+    private void run(String... args) {
+        out.getBuffer().setLength(0);
+        err.getBuffer().setLength(0);
+        NodeMain.commandLine(new NamedCommands(List.of("say"), _ -> new Say()), args)
+                .setOut(new PrintWriter(out))
+                .setErr(new PrintWriter(err))
+                .execute(args);
+    }
+}

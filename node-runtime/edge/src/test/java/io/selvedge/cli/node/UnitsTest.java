@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a machine boots with (N9). */
+class UnitsTest {
+    @TempDir private Path root;
+
+    private Path system() {
+        return root.resolve("etc/systemd/system");
+    }
+
+    @Test
+    void theFilterStandsBeforeAnyNetworkAndTheNodeBeforeAnyPod() throws IOException {
+        write();
+        assertThat(
+                        Files.readString(
+                                system().resolve("sysinit.target.wants/selvedge-filter.service")))
+                .contains(
+                        "Before=sysinit.target network-pre.target",
+                        "/usr/sbin/nft -f /data/boot.nft || /usr/sbin/nft",
+                        "hook forward priority -300; policy drop;");
+        assertThat(Files.readString(system().resolve("multi-user.target.wants/selvedge.service")))
+                .contains(
+                        "KillMode=process",
+                        "WatchdogSec=",
+                        "StartupCPUWeight=",
+                        "ExecStart=java node");
+    }
+
+    @Test
+    void aPathThatWouldBeTornInTwoIsRefused() {
+        assertThatThrownBy(() ->
+                        new Units(root)
+                                .write(
+                                        Path.of("/my data/boot.nft"),
+                                        Path.of("/leases"),
+                                        List.of("java")))
+                .hasMessageContaining("/my data/boot.nft");
+        assertThat(root).isEmptyDirectory();
+    }
+
+    /** Else a node has no address left after some power cuts. */
+    @Test
+    void addressesOfPodsThatABootEndedAreFree() throws IOException {
+        write();
+        var removed =
+                Files.readAllLines(root.resolve("etc/tmpfiles.d/selvedge.conf")).stream()
+                        .filter(line -> line.startsWith("r! "))
+                        .map(line -> line.substring("r! ".length()))
+                        .findFirst()
+                        .orElseThrow();
+        var matcher = FileSystems.getDefault().getPathMatcher("glob:" + removed);
+        assertThat(Stream.of("10.244.1.7", "fd44::7", "last_reserved_ip.0", "lock"))
+                .filteredOn(name -> matcher.matches(root.resolve("leases").resolve(name)))
+                .containsExactly("10.244.1.7", "fd44::7");
+    }
+
+    @Test
+    void theDaemonOfThePackageDoesNotTakeOurPorts() throws IOException {
+        write();
+        assertThat(Files.readString(system().resolve("strongswan.service.d/selvedge.conf")))
+                .contains("ConditionPathExists=!/etc/systemd/system/selvedge.service");
+    }
+
+    @Test
+    void removingLeavesWhatOthersMade() throws IOException {
+        var others = system().resolve("strongswan.service.d/own.conf");
+        Files.createDirectories(others.getParent());
+        Files.writeString(others, "[Unit]\n");
+        write();
+        new Units(root).remove();
+        new Units(root).remove();
+        try (var left = Files.walk(root)) {
+            assertThat(left.filter(Files::isRegularFile)).containsExactly(others);
+        }
+        assertThat(system().resolve("ipsec.service.d")).doesNotExist();
+    }
+
+    private void write() throws IOException {
+        new Units(root)
+                .write(Path.of("/data/boot.nft"), root.resolve("leases"), List.of("java", "node"));
+    }
+}

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.nft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.selvedge.driver.ip.KernelMonitor;
+import io.selvedge.node.testing.NetworkNamespace;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** A pod on one side of a node, and what a tunnel leads to on the other. */
+@Tag("kernel")
+class NftQuotaAlarmNetnsIT {
+    private final NetworkNamespace pod = NetworkNamespace.create("machine-u");
+    private final NetworkNamespace node = NetworkNamespace.create("machine-u");
+    private final NetworkNamespace peer = NetworkNamespace.create("machine-u");
+    private final AtomicInteger signs = new AtomicInteger();
+
+    @BeforeEach
+    void join() {
+        NetworkNamespace.wire(pod, "eth0", node, "cni0");
+        NetworkNamespace.wire(node, "ipsec1", peer, "eth0");
+        pod.exec("ip address add 192.0.2.2/24 dev eth0");
+        node.exec("ip address add 192.0.2.1/24 dev cni0");
+        node.exec("ip address add 198.51.100.1/24 dev ipsec1");
+        peer.exec("ip address add 198.51.100.2/24 dev eth0");
+        pod.exec("ip route add default via 192.0.2.1");
+        peer.exec("ip route add default via 198.51.100.1");
+        node.exec("sysctl -qw net.ipv4.ip_forward=1");
+    }
+
+    @AfterEach
+    void part() {
+        pod.close();
+        node.close();
+        peer.close();
+    }
+
+    @Test
+    void aPodThatIsNotAnsweredIsASign() {
+        try (var kernel = node.inside(() -> new KernelMonitor(node.commands(), Set.of()))) {
+            var wire = NftQuotaAlarm.UNANSWERED.stretch(node.commands(), signs::incrementAndGet);
+            kernel.onUsedUp(NftQuotaAlarm.UNANSWERED.tableName(), wire::trip);
+            await().until(() ->
+                    node.exec("nft list tables").contains(NftQuotaAlarm.UNANSWERED.table()));
+
+            assertThat(talks()).as("refused, which is an answer").isFalse();
+            await().during(Duration.ofMillis(1_500)).until(() -> signs.get() == 0);
+
+            peer.exec("iptables -A INPUT -p tcp -j DROP");
+            assertThat(talks()).isFalse();
+            await().atMost(Duration.ofSeconds(5)).until(() -> signs.get() == 1);
+        }
+    }
+
+    private boolean talks() {
+        return pod.succeeds("timeout 3 bash -c :</dev/tcp/198.51.100.2/9");
+    }
+}

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.metrics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.node.paths.ProbeCounts;
+import io.selvedge.node.status.OperationLedger;
+import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.testing.SmallFabric;
+import io.selvedge.paths.Health;
+import io.selvedge.paths.PeerHealth;
+import io.selvedge.paths.PeerHealth.Fault;
+import io.selvedge.paths.PeerHealth.Step;
+import io.selvedge.socket.LineServer;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** What a client of HTTP hears. */
+class MetricsServerTest {
+    private final StatusRegistry board = new StatusRegistry();
+    private final SortedMap<String, Duration> hung = new TreeMap<>();
+    private final AtomicInteger made = new AtomicInteger();
+    private final MetricsServer door = new MetricsServer(board, () -> hung, this::metrics);
+    private final HttpClient client = HttpClient.newHttpClient();
+    private LineServer server;
+
+    @BeforeEach
+    void open() throws IOException {
+        server = LineServer.open(0, LineServer.Answers.of(door::answer));
+    }
+
+    @AfterEach
+    void close() {
+        server.close();
+        client.close();
+    }
+
+    @Test
+    void metricsAreMadeWhenTheyAreAskedFor() throws IOException, InterruptedException {
+        assertThat(made).hasValue(0);
+        for (int i = 0; i < 2; i++) {
+            var answer = get("/metrics?name[]=selvedge_health");
+            assertThat(answer.statusCode()).isEqualTo(200);
+            assertThat(answer.headers().firstValue("Content-Type"))
+                    .hasValue("text/plain; version=0.0.4; charset=utf-8");
+            assertThat(ScrapedText.parse(answer.body()).families()).hasSize(Metric.values().length);
+        }
+        assertThat(made).hasValue(1);
+    }
+
+    @Test
+    void readyIsWhoCarries() throws IOException, InterruptedException {
+        assertThat(get("/readyz").statusCode()).isEqualTo(503);
+        assertThat(get("/readyz").body()).startsWith("unknown\n").contains("not brought to a plan");
+        board.leave(new StatusRegistry.Machine(new SmallFabric("127.0.87.0/24", 1).plan(1), true));
+        tunnel(new PeerHealth("edge2", Health.CARRIES, 1, null));
+        assertThat(get("/readyz").body()).isEqualTo("carries\n");
+        assertThat(get("/readyz").statusCode()).isEqualTo(200);
+        tunnel(new PeerHealth("edge2", Health.DEAD, 1, new Fault(Step.ROUTE, "no route")));
+        board.faults().say("ipsec", "its daemon does not start");
+        assertThat(get("/readyz").statusCode()).isEqualTo(503);
+        assertThat(get("/readyz").body())
+                .isEqualTo(
+                        "dead\nipsec: its daemon does not start\ntunnel to edge2: dead, no route\n");
+    }
+
+    @Test
+    void manyReasonsAreAFew() throws IOException, InterruptedException {
+        for (int i = 0; i < 1_000; i++) {
+            board.faults().say("part" + i, "why");
+        }
+        assertThat(get("/readyz").body()).endsWith("\nand 981 more\n").hasLineCount(22);
+    }
+
+    @Test
+    void aNodeThatDoesNotCarryLivesUntilAPartHangs() throws IOException, InterruptedException {
+        assertThat(get("/healthz").statusCode()).isEqualTo(200);
+        hung.put("paths", Duration.ofMinutes(2));
+        assertThat(get("/healthz").statusCode()).isEqualTo(503);
+        assertThat(get("/healthz").body()).contains("[paths]");
+    }
+
+    @Test
+    void nothingElseIsAnswered() throws IOException, InterruptedException {
+        assertThat(get("/v1/status").statusCode()).isEqualTo(404);
+        assertThat(door.answer("POST /metrics HTTP/1.1")).startsWith("HTTP/1.1 405 ");
+        assertThat(door.answer("restart-cluster")).startsWith("HTTP/1.1 405 ");
+    }
+
+    private void tunnel(PeerHealth health) {
+        board.leave(new StatusRegistry.Tunnels(new TreeMap<>(Map.of(health.peer(), health))));
+    }
+
+    private NodeMetrics metrics() {
+        made.incrementAndGet();
+        return new NodeMetrics(
+                board,
+                new OperationLedger(),
+                new ProbeCounts(),
+                Map::of,
+                new CertificateAges(Path.of("none")),
+                TreeMap::new);
+    }
+
+    private HttpResponse<String> get(String path) throws IOException, InterruptedException {
+        int port = ((InetSocketAddress) server.address()).getPort();
+        var request =
+                HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
+                        .header("Long", "x".repeat(4_000))
+                        .build();
+        return client.send(request, HttpResponse.BodyHandlers.ofString());
+    }
+}

@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.paths;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class SaPollThrottleTest {
+    @ParameterizedTest
+    @CsvSource({"20, 3000, 3000", "1000, 100, 1000", "2000, 4000, 14000"})
+    void q3_onlyManyTunnelsMakeItWaitAndNeverLong(int standing, long took, long due) {
+        var pace = new SaPollThrottle();
+
+        pace.looked(standing, 0, took);
+
+        assertThat(pace.isDue(due - 1)).isFalse();
+        assertThat(pace.isDue(due)).isTrue();
+    }
+}

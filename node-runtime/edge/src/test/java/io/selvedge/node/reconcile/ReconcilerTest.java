@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.reconcile;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.selvedge.driver.memory.MemoryDriver;
+import io.selvedge.node.status.Faults;
+import io.selvedge.node.status.Heartbeats;
+import io.selvedge.node.status.OperationLedger;
+import io.selvedge.node.testing.SmallFabric;
+import io.selvedge.plan.Conflist;
+import io.selvedge.plan.FilterResource;
+import io.selvedge.plan.IpResource;
+import io.selvedge.plan.Plan;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+/** The reconciler does the difference, in the order that fails closed (N9, P8). */
+class ReconcilerTest {
+    private final MemoryDriver<IpResource> ip = new MemoryDriver<>("ip");
+    private final MemoryDriver<FilterResource> nft = new MemoryDriver<>("nft");
+    private final MemoryDriver<Conflist> cni = new MemoryDriver<>("cni");
+    private final OperationLedger ledger = new OperationLedger();
+    private final Faults faults = new Faults();
+    private final AtomicLong nanos = new AtomicLong();
+    private final Heartbeats heartbeats = new Heartbeats(nanos::get);
+    private final Plan plan = new SmallFabric("127.0.81.0/24", 2).plan(1);
+    private final Reconciler reconciler =
+            new Reconciler(
+                    List.of(
+                            ReconcileStage.closing("routes", ip, Plan::ip),
+                            ReconcileStage.closing("filter", nft, Plan::filter),
+                            ReconcileStage.opening("cni", cni, Plan::cni)),
+                    ledger,
+                    faults,
+                    heartbeats,
+                    InstantSource.fixed(Instant.EPOCH));
+
+    @Test
+    void bringsTheMachineToThePlanAndThenDoesNothing() throws IOException {
+        reconciler.reconcile(plan, false);
+        assertThat(ip.observe()).isEqualTo(plan.ip().keySet());
+        assertThat(nft.observe()).isEqualTo(plan.filter().keySet());
+        assertThat(cni.observe()).isEqualTo(plan.cni().keySet());
+        int operations = ip.operations() + nft.operations() + cni.operations();
+        var counted = ledger.entries();
+        reconciler.reconcile(plan, true);
+        assertThat(ip.operations() + nft.operations() + cni.operations()).isEqualTo(operations);
+        assertThat(ledger.entries()).isEqualTo(counted);
+    }
+
+    @Test
+    void noConflistBeforeRoutesAndFilterStand() throws IOException {
+        nft.failNext(1);
+        assertThatThrownBy(() -> reconciler.reconcile(plan, false)).isInstanceOf(IOException.class);
+        assertThat(ip.observe()).isNotEmpty();
+        assertThat(cni.observe()).isEmpty();
+        reconciler.reconcile(plan, false);
+        assertThat(nft.observe()).isEqualTo(plan.filter().keySet());
+        assertThat(cni.observe()).isNotEmpty();
+    }
+
+    @Test
+    void theFilterClosesAlsoWhileRoutesFail() {
+        ip.failNext(1);
+        assertThatThrownBy(() -> reconciler.reconcile(plan, false)).isInstanceOf(IOException.class);
+        assertThat(nft.observe()).isEqualTo(plan.filter().keySet());
+        assertThat(cni.observe()).isEmpty();
+        assertThat(faults.standing()).containsOnlyKeys("routes");
+    }
+
+    @Test
+    void aFaultOfWhatOpensIsThatPartsAlone() throws IOException {
+        var broken = new MemoryDriver<Conflist>("cni");
+        broken.failNext(1);
+        var both =
+                new Reconciler(
+                        List.of(
+                                ReconcileStage.opening("broken", broken, Plan::cni),
+                                ReconcileStage.opening(
+                                        "bug",
+                                        cni,
+                                        _ -> {
+                                            throw new IllegalStateException("planted");
+                                        }),
+                                ReconcileStage.opening("cni", cni, Plan::cni)),
+                        ledger,
+                        faults,
+                        heartbeats,
+                        InstantSource.fixed(Instant.EPOCH));
+        assertThat(both.reconcile(plan, false)).isFalse();
+        assertThat(cni.observe()).isNotEmpty();
+        assertThat(faults.standing()).containsOnlyKeys("broken", "bug");
+    }
+
+    @Test
+    void aPartThatDoesNotReturnIsMissed() throws IOException {
+        var minute = Duration.ofMinutes(1);
+        var hanging =
+                new Reconciler(
+                        List.of(
+                                ReconcileStage.opening(
+                                        "hanging",
+                                        cni,
+                                        wanted -> {
+                                            nanos.addAndGet(2 * minute.toNanos());
+                                            assertThat(heartbeats.silentFor(minute))
+                                                    .containsOnlyKeys("machine");
+                                            return wanted.cni();
+                                        })),
+                        ledger,
+                        faults,
+                        heartbeats,
+                        InstantSource.fixed(Instant.EPOCH));
+        assertThat(hanging.reconcile(plan, false)).isTrue();
+        nanos.addAndGet(2 * minute.toNanos());
+        assertThat(heartbeats.silentFor(minute)).isEmpty();
+    }
+
+    @Test
+    void whatSomebodyTookAwayComesBackAsDrift() throws IOException {
+        reconciler.reconcile(plan, false);
+        ip.drift("unreachable 10.244.0.0/16");
+        reconciler.reconcile(plan, true);
+        assertThat(ip.observe()).contains("unreachable 10.244.0.0/16");
+        assertThat(Objects.requireNonNull(ledger.entries().get("ip")).lastCause())
+                .startsWith("drift: fail closed");
+    }
+}

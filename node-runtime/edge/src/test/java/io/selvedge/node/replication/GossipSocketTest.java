@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.selvedge.model.Bytes;
+import io.selvedge.model.IpAddress;
+import io.selvedge.node.status.Faults;
+import java.io.IOException;
+import java.net.DatagramSocket;
+import java.util.concurrent.LinkedBlockingQueue;
+import org.junit.jupiter.api.Test;
+
+class GossipSocketTest {
+    private static final IpAddress OWN = IpAddress.parse("127.0.79.1");
+    private static final Bytes HELLO = Bytes.of(new byte[] {1, 2, 3});
+
+    /** An interrupt amid a send closes the channel, as the JDK has it. */
+    @Test
+    void whoIsInterruptedMakesNobodyDeaf() throws IOException {
+        var heard = new LinkedBlockingQueue<Bytes>();
+        try (var socket =
+                GossipSocket.open(
+                        OWN, 46_311, "test-gossip", (_, it) -> heard.add(it), new Faults())) {
+            Thread.currentThread().interrupt();
+            socket.send(OWN, HELLO);
+            assertThat(Thread.interrupted()).isTrue();
+            await().until(() -> {
+                socket.send(OWN, HELLO);
+                return heard.contains(HELLO);
+            });
+        }
+    }
+
+    @Test
+    void p8_aPortThatIsTakenIsSaidAndBoundOnceItIsFree() throws IOException {
+        var heard = new LinkedBlockingQueue<Bytes>();
+        var faults = new Faults();
+        var thief = new DatagramSocket(46_312, OWN.toInetAddress());
+        try (var socket =
+                GossipSocket.open(OWN, 46_312, "test-gossip", (_, it) -> heard.add(it), faults)) {
+            try (thief) {
+                assertThat(faults.standing().get("test-gossip")).contains("UDP port 46312");
+            }
+
+            await().until(() -> {
+                socket.send(OWN, HELLO);
+                return heard.contains(HELLO) && faults.standing().isEmpty();
+            });
+        }
+    }
+}

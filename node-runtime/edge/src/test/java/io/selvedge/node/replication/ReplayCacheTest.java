@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.model.Bytes;
+import java.time.Instant;
+import org.junit.jupiter.api.Test;
+
+/** What was captured on a LAN and sent again takes nobody's room. */
+class ReplayCacheTest {
+    private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
+    private static final Bytes SAID = Bytes.ofHex("01");
+
+    @Test
+    void theSameIsTakenAgainOnlyAfterAWhile() {
+        var echoes = new ReplayCache();
+        assertThat(echoes.hold(SAID, NOW)).isFalse();
+        echoes.add(SAID, NOW);
+
+        assertThat(echoes.hold(SAID, NOW.plusSeconds(1))).isTrue();
+        assertThat(echoes.hold(Bytes.ofHex("02"), NOW)).as("what is new").isFalse();
+        assertThat(echoes.hold(SAID, NOW.plus(ReplayCache.LATELY))).isFalse();
+    }
+}

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.report;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.model.Hlc;
+import java.time.Duration;
+import java.time.Instant;
+import org.junit.jupiter.api.Test;
+
+class ClockSkewCheckTest {
+    private static final Instant NOON = Instant.parse("2026-03-01T12:00:00Z");
+    private static final Duration HOUR = Duration.ofHours(1);
+
+    /** By the clock that never jumps, noon is 1000. */
+    private final ClockSkewCheck time = new ClockSkewCheck(hlc(NOON), 1_000);
+
+    @Test
+    void aMachineThatWakesIn1970IsToldSoWithoutTheCloud() {
+        assertThat(time.fault(Instant.EPOCH, 1_000))
+                .startsWith(
+                        "this machine's clock said 1970-01-01T00:00:00Z when the fabric's time was 2026-03-01T12:00:00Z");
+        assertThat(time.fault(NOON.plusSeconds(60), 61_000)).as("once it is set").isNull();
+    }
+
+    @Test
+    void howLongItWasOffOnlyTheCloudKnows() {
+        assertThat(time.fault(NOON.plus(HOUR), 1_000)).isNull();
+        time.told(hlc(NOON), 1_000);
+        assertThat(time.fault(NOON.plus(HOUR), 1_000)).contains("said 2026-03-01T13:00:00Z when");
+        time.told(hlc(NOON.plus(HOUR)), 2_000);
+        assertThat(time.fault(NOON.plus(HOUR), 2_000)).isNull();
+    }
+
+    /** Each other word would be a report. */
+    @Test
+    void itSaysTheSameUntilTheClockIsSet() {
+        time.told(hlc(NOON), 1_000);
+        var said = time.fault(NOON.minus(HOUR), 1_000);
+        assertThat(time.fault(NOON.minus(HOUR).plusSeconds(90), 91_001))
+                .isNotNull()
+                .isEqualTo(said);
+        assertThat(time.fault(NOON.plus(HOUR), 1_000)).isNotEqualTo(said);
+    }
+
+    private static Hlc hlc(Instant instant) {
+        return new Hlc(instant.toEpochMilli(), 0);
+    }
+}
