@@ -2,14 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.explain;
 
+import io.selvedge.model.Digests;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.trust.View;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Collections;
 import java.util.HashSet;
-import java.util.HexFormat;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
@@ -20,8 +17,6 @@ import java.util.TreeSet;
  * two nodes that believe the same of it.
  */
 public final class GrantDigest {
-    private static final int BYTES = 8;
-
     private GrantDigest() {}
 
     /** Of a node as this view has it. */
@@ -42,7 +37,7 @@ public final class GrantDigest {
                 }
             }
         }
-        return digest(String.join("\n", records));
+        return Digests.shortHex(String.join("\n", records));
     }
 
     /** All that the authority has to tell a node: on cloud nodes everything, else {@link #of}. */
@@ -58,7 +53,7 @@ public final class GrantDigest {
         }
         view.grants().values().forEach(each -> records.add(each.record()));
         view.communities().values().forEach(each -> records.add(each.record()));
-        return digest(String.join("\n", records));
+        return Digests.shortHex(String.join("\n", records));
     }
 
     /** The nodes of the latter view that are {@link #told} something else than in the former. */
@@ -94,16 +89,6 @@ public final class GrantDigest {
         var grant = view.grant(node);
         if (grant != null) {
             records.add(grant.record());
-        }
-    }
-
-    private static String digest(String text) {
-        try {
-            var sha = MessageDigest.getInstance("SHA-256");
-            var digest = sha.digest(text.getBytes(StandardCharsets.UTF_8));
-            return HexFormat.of().formatHex(digest, 0, BYTES);
-        } catch (NoSuchAlgorithmException impossible) {
-            throw new IllegalStateException("every JVM has SHA-256", impossible);
         }
     }
 }

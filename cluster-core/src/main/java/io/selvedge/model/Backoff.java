@@ -28,6 +28,17 @@ public record Backoff(Duration min, Duration max, Duration pause) {
         return new Backoff(min, max, longest ? max : pause.multipliedBy(2));
     }
 
+    /**
+     * Returns {@code delay} doubled {@code times} times, but at most {@code max}. This form is for
+     * callers that store a plain number, in any unit such as milliseconds or ticks.
+     *
+     * @param delay the initial delay; positive
+     * @param times the number of doublings; not negative, and a large value does not overflow
+     */
+    public static long delayAfter(long delay, int times, long max) {
+        return times >= Long.numberOfLeadingZeros(delay) ? max : Math.min(delay << times, max);
+    }
+
     /** For whoever had success. */
     public Backoff reset() {
         return between(min, max);

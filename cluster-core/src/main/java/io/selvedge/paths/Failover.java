@@ -3,6 +3,7 @@
 package io.selvedge.paths;
 
 import io.selvedge.model.ActiveConnectors;
+import io.selvedge.model.HoldDown;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
@@ -26,10 +27,8 @@ final class Failover {
     /** A connector that returns has its records, and its tunnels to the others, by then. */
     static final long PROOF_MILLIS = 4_000;
 
-    private static final long PROOF_MAX_MILLIS = 300_000;
-
-    /** At fault again so soon, it has to prove itself twice as long. */
-    static final long RELAPSE_MILLIS = 10_000;
+    /** Doubles the hold-down time of a connector that fails within 10 s of its recovery. */
+    private static final HoldDown HOLD_DOWN = new HoldDown(PROOF_MILLIS, 300_000, 10_000);
 
     /** Between the turns of two nodes: a hundred come in a second. */
     static final long TURN_MILLIS = 10;
@@ -140,10 +139,7 @@ final class Failover {
                 .forEach(each ->
                         actions.add(SaReconciler.terminate(connector.daemon(), each, fault)));
         transits.drop(connector);
-        long proof =
-                now - course.since() < RELAPSE_MILLIS
-                        ? Math.min(2 * course.proof(), PROOF_MAX_MILLIS)
-                        : PROOF_MILLIS;
+        long proof = HOLD_DOWN.afterFailure(course.proof(), now - course.since());
         courses.put(connector.name(), new Course(false, now - PATIENCE_MILLIS, proof));
         return true;
     }

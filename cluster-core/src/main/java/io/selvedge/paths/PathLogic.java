@@ -4,6 +4,7 @@ package io.selvedge.paths;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
+import io.selvedge.paths.PathStateMachine.State;
 import io.selvedge.paths.PeerPath.Way;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.IpResource.PathRoute;
@@ -36,14 +37,6 @@ import org.jspecify.annotations.Nullable;
  * jumps.
  */
 public final class PathLogic {
-    /** Answers that a direct path must have given before it carries. */
-    static final int ANSWERS = 2;
-
-    /** The same, for a path that was left lately. */
-    static final int ANSWERS_AFTER_SILENCE = 10;
-
-    static final long LATELY_MILLIS = 60_000;
-
     /** Answers that a direct tunnel may miss before it is looked at each time. */
     static final int LATE = 2;
 
@@ -57,7 +50,7 @@ public final class PathLogic {
     private final TcpFallback udp = new TcpFallback();
     private final WorkerFallback workers = new WorkerFallback();
     private final SaReconciler tunnels = new SaReconciler(silent);
-    private final Map<String, Long> silentAt = new HashMap<>();
+    private final Map<String, PathStateMachine> machines = new HashMap<>();
 
     /** By peer, the association that probes took when answers were last counted anew. */
     private final Map<String, Long> probed = new HashMap<>();
@@ -99,8 +92,8 @@ public final class PathLogic {
         var blocked = udp.step(relays.connectors(), observed, unanswering, now);
         blocked.removeAll(workers.answering());
         var knocks = silent.knocks();
-        knocks.addAll(udp.knocks());
-        knocks.addAll(workers.knocks());
+        knocks.addAll(udp.targets());
+        knocks.addAll(workers.targets());
         var errands =
                 new NatTraversalActions(
                         punches,
@@ -261,8 +254,8 @@ public final class PathLogic {
     /** Notes that a peer's daemon answered a knock. */
     public void answered(IkeProbe knock, long now) {
         silent.answered(knock);
-        udp.answered(knock, now);
-        workers.answered(knock, now);
+        udp.recordReply(knock, now);
+        workers.recordReply(knock, now);
     }
 
     /**
@@ -333,31 +326,36 @@ public final class PathLogic {
         if (!tunnels.stand()) {
             probed.remove(peer.name());
             probes.forget(peer.address());
-            if (!before.isEmpty()) {
-                left.put(peer.name(), "its direct tunnel is gone");
-            }
-            return List.of();
-        }
-        if (!Objects.equals(probed.put(peer.name(), tunnels.taking()), tunnels.taking())) {
+        } else if (!Objects.equals(probed.put(peer.name(), tunnels.taking()), tunnels.taking())) {
             probes.forget(peer.address());
         }
-        if (!before.isEmpty() && isSilentBesideRelay(plan, peer, now)) {
+        boolean routed = !before.isEmpty();
+        var inputs =
+                new PathStateMachine.Inputs(
+                        tunnels.stand(),
+                        routed,
+                        // The first call starts counting misses, so it needs a path in use.
+                        tunnels.stand() && routed && isSilentBesideRelay(plan, peer, now),
+                        recentReplies(peer, now),
+                        tunnels.succeed(),
+                        isRelayUp());
+        var machine = machines.computeIfAbsent(peer.name(), _ -> new PathStateMachine());
+        var state = machine.step(inputs, now);
+        if (routed && state == State.NO_TUNNEL) {
+            left.put(peer.name(), "its direct tunnel is gone");
+        } else if (routed && state == State.HOLD_DOWN) {
             left.put(peer.name(), "direct path silent, relay answers");
-            silentAt.put(peer.name(), now);
             probes.forget(peer.address());
-            return List.of();
         }
-        if (!isProven(peer, now)) {
-            return before;
-        }
-        if (tunnels.succeed()) {
-            return routesTo(peer);
-        }
-        return isRelayUp()
-                ? before
-                : routesTo(peer).stream()
-                        .filter(route -> before.contains(route) || tunnels.takeInPart(route))
-                        .toList();
+        return switch (state) {
+            case NO_TUNNEL, PROBING, HOLD_DOWN -> List.of();
+            case DIRECT -> routesTo(peer);
+            case RETAINED -> before;
+            case PARTIAL ->
+                    routesTo(peer).stream()
+                            .filter(route -> before.contains(route) || tunnels.takeInPart(route))
+                            .toList();
+        };
     }
 
     /** Whether what was planned with a peer before is needed no more. */
@@ -365,7 +363,8 @@ public final class PathLogic {
         var tunnels = PeerSas.with(peer, observed);
         var connection = Objects.requireNonNull(peer.connection());
         if (peer.daemon() == Daemon.DIRECT) {
-            return tunnels.succeed() && answers(peer, ANSWERS, now);
+            return tunnels.succeed()
+                    && recentReplies(peer, now) >= PathStateMachine.REQUIRED_REPLIES;
         }
         if (connection.transit() == null
                 && tunnels.former().stream().anyMatch(each -> !each.transit().isEmpty())) {
@@ -376,14 +375,8 @@ public final class PathLogic {
                 && tunnels.own().stream().anyMatch(each -> IkeSas.hasTransit(each, connection));
     }
 
-    private boolean isProven(PeerPlan peer, long now) {
-        var silent = silentAt.get(peer.name());
-        boolean lately = silent != null && now - silent < LATELY_MILLIS;
-        return answers(peer, lately ? ANSWERS_AFTER_SILENCE : ANSWERS, now);
-    }
-
-    private boolean answers(PeerPlan peer, int times, long now) {
-        return probes.answers(peer.address(), now) && probes.count(peer.address()) >= times;
+    private long recentReplies(PeerPlan peer, long now) {
+        return probes.answers(peer.address(), now) ? probes.count(peer.address()) : 0;
     }
 
     private boolean isSilentBesideRelay(Plan plan, PeerPlan silent, long now) {
@@ -411,7 +404,7 @@ public final class PathLogic {
                     known != null && known.sameWay(next) ? next.since(known.sinceMillis()) : next);
         }
         paths.keySet().retainAll(seen);
-        silentAt.keySet().retainAll(seen);
+        machines.keySet().retainAll(seen);
         probed.keySet().retainAll(seen);
     }
 

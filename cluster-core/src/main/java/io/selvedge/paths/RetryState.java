@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths;
 
+import io.selvedge.model.Backoff;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -9,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  */
 record RetryState(long notBefore, long pause, int tries) {
     static RetryState after(@Nullable RetryState last, long now, long min, long max) {
-        long pause = last == null ? min : Math.min(2 * last.pause(), max);
+        long pause = last == null ? min : Backoff.delayAfter(last.pause(), 1, max);
         return new RetryState(now + pause, pause, last == null ? 1 : last.tries() + 1);
     }
 

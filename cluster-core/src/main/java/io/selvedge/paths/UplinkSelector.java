@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths;
 
+import io.selvedge.model.HoldDown;
 import io.selvedge.plan.Uplink;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -33,8 +34,7 @@ public final class UplinkSelector {
      */
     static final int PATIENCE = 10;
 
-    private static final int PATIENCE_MAX = 320;
-    private static final int SOON = 60;
+    private static final HoldDown HOLD_DOWN = new HoldDown(PATIENCE, 320, 60);
 
     /**
      * Of a trouble that lasts, a metered uplink is asked in so many of the first rounds of each
@@ -73,7 +73,7 @@ public final class UplinkSelector {
         int asking;
         long askedSince;
         int clean;
-        int patience = PATIENCE;
+        long patience = PATIENCE;
 
         /** By the door that answered best: a peer that is away is not the uplink's fault. */
         void conclude() {
@@ -186,10 +186,7 @@ public final class UplinkSelector {
         for (var each : uplinks) {
             var other = line(each);
             if (!each.equals(before) && carrying.isBad() && other.isBetterThan(carrying)) {
-                carrying.patience =
-                        round - returnedAt < SOON
-                                ? Math.min(2 * carrying.patience, PATIENCE_MAX)
-                                : PATIENCE;
+                carrying.patience = HOLD_DOWN.afterFailure(carrying.patience, round - returnedAt);
                 carrying.clean = 0;
                 return each;
             }

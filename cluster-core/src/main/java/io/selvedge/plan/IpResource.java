@@ -12,6 +12,11 @@ import org.jspecify.annotations.Nullable;
 
 /** What Selvedge keeps in the kernel's IP stack, beside the tunnels and the filter. */
 public sealed interface IpResource extends Resource {
+    /** A policy routing rule. The kernel evaluates rules in ascending order of priority. */
+    sealed interface Rule extends IpResource {
+        int priority();
+    }
+
     /** The TOS of probes of single tunnels: a code point that nobody assigned (RFC 2474). */
     int PROBE_TOS = 0x14;
 
@@ -32,7 +37,7 @@ public sealed interface IpResource extends Resource {
     }
 
     /** Packets to an own pod CIDR are routed by the main table, before any tunnel's. */
-    record RuleToMain(Cidr to, int priority) implements IpResource {
+    record RuleToMain(Cidr to, int priority) implements Rule {
         @Override
         public String key() {
             return "rule to " + to + " lookup main priority " + priority;
@@ -52,7 +57,7 @@ public sealed interface IpResource extends Resource {
     }
 
     /** All packets of a family are routed by another table, if it has a route. */
-    record RuleToTable(boolean v6, int table, int priority) implements IpResource {
+    record RuleToTable(boolean v6, int table, int priority) implements Rule {
         @Override
         public String key() {
             return (v6 ? "rule v6" : "rule") + " lookup " + table + " priority " + priority;
@@ -65,7 +70,7 @@ public sealed interface IpResource extends Resource {
      *
      * @param from the device that they come in by; {@code lo} for the host's own
      */
-    record NearRule(Cidr to, String from, int priority) implements IpResource {
+    record NearRule(Cidr to, String from, int priority) implements Rule {
         @Override
         public String key() {
             return "near " + to + " from " + from + " priority " + priority;
@@ -76,7 +81,7 @@ public sealed interface IpResource extends Resource {
      * Probes of single tunnels, known by the node's own address and a TOS of their own, are routed
      * by a table that holds these only. An echo keeps its TOS, so its answer is, too.
      */
-    record ProbeRule(IpAddress from, int table, int priority) implements IpResource {
+    record ProbeRule(IpAddress from, int table, int priority) implements Rule {
         @Override
         public String key() {
             return "probes from %s lookup %d priority %d".formatted(from, table, priority);
@@ -89,7 +94,7 @@ public sealed interface IpResource extends Resource {
      * looked for.
      */
     record AnswerRule(IpAddress from, String device, int table, int priority)
-            implements IpResource {
+            implements Rule {
         @Override
         public String key() {
             return "answers from %s dev %s lookup %d priority %d"
@@ -98,7 +103,7 @@ public sealed interface IpResource extends Resource {
     }
 
     /** Probes of single tunnels go no other way. */
-    record ProbeStop(IpAddress from, int priority) implements IpResource {
+    record ProbeStop(IpAddress from, int priority) implements Rule {
         @Override
         public String key() {
             return "probes from %s unreachable priority %d".formatted(from, priority);
@@ -171,7 +176,7 @@ public sealed interface IpResource extends Resource {
     }
 
     /** What comes from the address of an uplink is routed by that one's table. */
-    record SourceRule(IpAddress from, int table, int priority) implements IpResource {
+    record SourceRule(IpAddress from, int table, int priority) implements Rule {
         @Override
         public String key() {
             return "source " + from + " lookup " + table + " priority " + priority;
@@ -179,7 +184,7 @@ public sealed interface IpResource extends Resource {
     }
 
     /** All routes of the main table but its default ones. */
-    record SpecificRule(boolean v6, int priority) implements IpResource {
+    record SpecificRule(boolean v6, int priority) implements Rule {
         @Override
         public String key() {
             return "specific " + (v6 ? "v6" : "v4") + " priority " + priority;

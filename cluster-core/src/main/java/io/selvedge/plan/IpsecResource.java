@@ -3,13 +3,10 @@
 package io.selvedge.plan;
 
 import io.selvedge.model.Cidr;
+import io.selvedge.model.Digests;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Collections;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.SortedSet;
@@ -225,14 +222,10 @@ public sealed interface IpsecResource extends Resource {
 
     /** The first 8 bytes, in hex, of the SHA-256 of the parts' texts, each ended by a newline. */
     private static String digest(Object... parts) {
-        try {
-            var sha = MessageDigest.getInstance("SHA-256");
-            for (Object part : parts) {
-                sha.update((part + "\n").getBytes(StandardCharsets.UTF_8));
-            }
-            return HexFormat.of().formatHex(sha.digest(), 0, 8);
-        } catch (NoSuchAlgorithmException impossible) {
-            throw new AssertionError(impossible);
+        var text = new StringBuilder();
+        for (Object part : parts) {
+            text.append(part).append('\n');
         }
+        return Digests.shortHex(text.toString());
     }
 }

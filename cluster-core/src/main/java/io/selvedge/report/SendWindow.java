@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.report;
 
+import io.selvedge.model.Backoff;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.HubSendLimiter;
 import io.selvedge.wire.ReportMessage;
@@ -30,7 +31,6 @@ final class SendWindow {
     private final HubSendLimiter pace;
     private final JournalQuota share = JournalQuota.kept();
     private long sentUpTo;
-    private long wait;
     private long patientUntil = Long.MIN_VALUE;
     private int silences;
 
@@ -43,7 +43,6 @@ final class SendWindow {
                 new HubSendLimiter(
                         OutboxSettings.BATCHES_PER_SECOND,
                         settings.tier().isPaced() ? GossipSettings.TO_HUB_PEAK : HUBS_PEAK);
-        this.wait = settings.resendMin().toMillis();
     }
 
     /** How often in a row nothing was heard when it should have been. */
@@ -54,7 +53,7 @@ final class SendWindow {
     /** Forgets what is on its way: the numbers are others now. */
     void restart() {
         recall();
-        answered();
+        silences = 0;
         patientUntil = Long.MIN_VALUE;
     }
 
@@ -63,9 +62,9 @@ final class SendWindow {
             return List.of();
         }
         if (patientUntil != Long.MIN_VALUE) {
-            silence();
+            silences++;
         }
-        patientUntil = millis + wait;
+        patientUntil = millis + resendTimeout();
         return List.of(hello);
     }
 
@@ -73,10 +72,10 @@ final class SendWindow {
     List<FromNode> batches(Collection<StoredReport> kept, long epoch, long written, long millis) {
         if (!flights.isEmpty() && millis >= patientUntil) {
             recall();
-            silence();
+            silences++;
         }
         if (flights.isEmpty()) {
-            patientUntil = millis + wait;
+            patientUntil = millis + resendTimeout();
         }
         var now = Instant.ofEpochMilli(millis);
         var batches = new ArrayList<FromNode>();
@@ -106,8 +105,8 @@ final class SendWindow {
 
     void acknowledged(long upTo, long millis) {
         flights.removeIf(flight -> flight.last() <= upTo);
-        answered();
-        patientUntil = millis + wait;
+        silences = 0;
+        patientUntil = millis + resendTimeout();
     }
 
     private Batch batch(Collection<StoredReport> kept, long epoch, List<StoredReport> row) {
@@ -140,13 +139,8 @@ final class SendWindow {
         return settings.datagram() - ReportMessageCodec.BATCH_OVERHEAD;
     }
 
-    private void silence() {
-        silences++;
-        wait = Math.min(2 * wait, settings.resendMax().toMillis());
-    }
-
-    private void answered() {
-        silences = 0;
-        wait = settings.resendMin().toMillis();
+    private long resendTimeout() {
+        return Backoff.delayAfter(
+                settings.resendMin().toMillis(), silences, settings.resendMax().toMillis());
     }
 }

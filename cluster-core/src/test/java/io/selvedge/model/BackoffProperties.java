@@ -30,6 +30,18 @@ class BackoffProperties {
         assertThat(backoff.reset()).isEqualTo(Backoff.between(first, longest));
     }
 
+    @Property
+    void numericDelaysEqualTheDurations(
+            @ForAll @LongRange(min = 1, max = Long.MAX_VALUE / 2) long min,
+            @ForAll @LongRange(min = 0, max = Long.MAX_VALUE / 2) long more) {
+        var backoff = Backoff.between(Duration.ofNanos(min), Duration.ofNanos(min + more));
+        for (int times = 0; times < 70; times++) {
+            assertThat(Backoff.delayAfter(min, times, min + more))
+                    .isEqualTo(backoff.pause().toNanos());
+            backoff = backoff.doubled();
+        }
+    }
+
     @Example
     void theLongestPauseMayBeForEver() {
         var ever = Duration.ofSeconds(Long.MAX_VALUE);

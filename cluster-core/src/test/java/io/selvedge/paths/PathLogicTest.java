@@ -264,7 +264,7 @@ class PathLogicTest {
         probes.answered(RELAY, 0);
         step(direct, routes(), 0);
         relayAnswers(ProbeLog.MISSES);
-        for (int i = 1; i < PathLogic.ANSWERS_AFTER_SILENCE; i++) {
+        for (int i = 1; i < PathStateMachine.REQUIRED_REPLIES_IN_HOLD_DOWN; i++) {
             probes.answered(PEER, 1_000 + i * 200L);
             assertThat(toPeers(step(direct, none(), 1_000 + i * 200L))).isEmpty();
         }

@@ -209,7 +209,7 @@ class TraversalTest {
         var door = new IkeProbe(OverTcp.door(peer(plan, 0)), OverTcp.PORT);
         var _ = knocked(plan, 0, _ -> false);
 
-        IntStream.range(0, 2 * IkeProbeLog.ANSWERS).forEach(_ -> logic.answered(door, 9_500));
+        IntStream.range(0, 2 * FallbackDetector.REQUIRED_REPLIES).forEach(_ -> logic.answered(door, 9_500));
 
         var nothing = new ObservedPaths(List.of(), List.of(), new TreeSet<>());
         assertThat(logic.step(plan, nothing, 9_600).blocked()).isEmpty();

@@ -5,6 +5,7 @@ package io.selvedge.actors.backup;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.selvedge.model.Bytes;
+import io.selvedge.model.Digests;
 import io.selvedge.model.RecordKey;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;

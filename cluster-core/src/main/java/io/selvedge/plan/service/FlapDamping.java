@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.service;
 
+import io.selvedge.model.HoldDown;
 import io.selvedge.model.Subject;
 import io.selvedge.paths.Health;
 import java.util.HashMap;
@@ -22,6 +23,9 @@ public final class FlapDamping {
     /** Sound for so long, a way is forgiven. */
     static final long FORGIVEN_MILLIS = 120_000;
 
+    private static final HoldDown HOLD_DOWN =
+            new HoldDown(PROBATION_MILLIS, PROBATION_MAX_MILLIS, FORGIVEN_MILLIS + 1);
+
     private final Map<Subject, Course> courses = new HashMap<>();
 
     /** What probes say of a peer. */
@@ -36,10 +40,7 @@ public final class FlapDamping {
             var next = probed.health() == Health.UNKNOWN ? health : probed.health();
             long wait = probation;
             if (health == Health.CARRIES && next != Health.CARRIES) {
-                wait =
-                        probation == 0 || now - since > probation + FORGIVEN_MILLIS
-                                ? PROBATION_MILLIS
-                                : Math.min(2 * probation, PROBATION_MAX_MILLIS);
+                wait = HOLD_DOWN.afterFailure(probation, now - due());
             }
             var moved =
                     probed.distance() == link.distance()

@@ -3,6 +3,7 @@
 package io.selvedge.replication.gossip;
 
 import io.selvedge.model.Bytes;
+import io.selvedge.model.Digests;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Version;
 import io.selvedge.replication.index.Buckets;
@@ -402,7 +403,7 @@ final class AntiEntropy {
                 neighbourhood.revision(),
                 kept.digest(),
                 () -> {
-                    var sum = Sha256.digest();
+                    var sum = Digests.sha256();
                     common(with, Buckets.Range.ALL, costs)
                             .forEach(index -> sum.update(digested(index)));
                     return Sha256.shortened(sum);

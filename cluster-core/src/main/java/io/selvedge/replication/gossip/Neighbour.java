@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.gossip;
 
+import io.selvedge.model.Backoff;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.gossip.Gossip.Nearness;
@@ -178,8 +179,7 @@ final class Neighbour {
     void asked(long tick) {
         unanswered++;
         if (unanswered > PATIENCE) {
-            int doublings = Math.min(unanswered - PATIENCE, 5);
-            askFrom = tick + Math.min(BACK_OFF_TICKS_MAX, 1 << doublings);
+            askFrom = tick + Backoff.delayAfter(1, unanswered - PATIENCE, BACK_OFF_TICKS_MAX);
         }
     }
 

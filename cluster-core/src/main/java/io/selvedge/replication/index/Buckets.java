@@ -3,6 +3,7 @@
 package io.selvedge.replication.index;
 
 import io.selvedge.model.Bytes;
+import io.selvedge.model.Digests;
 import io.selvedge.replication.record.Sha256;
 import io.selvedge.wire.GossipMessage;
 import java.util.ArrayList;
@@ -56,7 +57,7 @@ public final class Buckets {
     public static <T> long[] digests(
             int bits, Iterable<T> things, ToLongFunction<T> hash, Function<T, byte[]> digested) {
         var digests = new long[1 << bits];
-        var sum = Sha256.digest();
+        var sum = Digests.sha256();
         int current = -1;
         for (var thing : things) {
             int bucket = bits == 0 ? 0 : (int) (hash.applyAsLong(thing) >>> (Long.SIZE - bits));

@@ -3,6 +3,7 @@
 package io.selvedge.replication.index;
 
 import io.selvedge.model.Bytes;
+import io.selvedge.model.Digests;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
@@ -39,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RecordSet {
     /** The digest of a scope of which nothing is held. */
-    public static final Bytes EMPTY_DIGEST = Sha256.shortened(Sha256.digest());
+    public static final Bytes EMPTY_DIGEST = Sha256.shortened(Digests.sha256());
 
     /** The order of slots, within one scope. */
     private static final Comparator<SignedRecord> BY_SLOT =

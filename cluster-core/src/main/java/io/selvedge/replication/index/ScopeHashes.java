@@ -3,6 +3,7 @@
 package io.selvedge.replication.index;
 
 import io.selvedge.model.Bytes;
+import io.selvedge.model.Digests;
 import io.selvedge.model.Scope;
 import io.selvedge.replication.record.Sha256;
 import java.nio.charset.StandardCharsets;
@@ -27,7 +28,7 @@ public final class ScopeHashes {
 
     /** The first eight bytes of the SHA-256 of the scope's name. */
     static long hash(Scope scope) {
-        var sum = Sha256.digest();
+        var sum = Digests.sha256();
         sum.update(scope.toString().getBytes(StandardCharsets.UTF_8));
         return Sha256.shortened(sum).longAt(0);
     }
@@ -109,7 +110,7 @@ public final class ScopeHashes {
     /** Eight bytes over all of them: equal digests, equal sets. */
     public Bytes digest() {
         if (digest == null) {
-            var sum = Sha256.digest();
+            var sum = Digests.sha256();
             sum.update(packed.toArray());
             digest = Bytes.ofLongs(Sha256.shortened(sum).longAt(0));
         }

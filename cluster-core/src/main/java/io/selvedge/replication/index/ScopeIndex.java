@@ -3,6 +3,7 @@
 package io.selvedge.replication.index;
 
 import io.selvedge.model.Bytes;
+import io.selvedge.model.Digests;
 import io.selvedge.model.Scope;
 import io.selvedge.replication.record.Sha256;
 import java.util.ArrayList;
@@ -85,7 +86,7 @@ public final class ScopeIndex {
     /** Over slot, version and hash of each record, in the order of slot hashes. */
     public Bytes digest() {
         if (digest == null) {
-            var sum = Sha256.digest();
+            var sum = Digests.sha256();
             cards().forEach(card -> sum.update(card.digested()));
             digest = Sha256.shortened(sum);
         }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.node;
 
+import io.selvedge.model.Backoff;
 import io.selvedge.model.Version;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +35,7 @@ final class DuplicateKeyGuard {
 
     void seen(Version version) {
         if (seen == null) {
-            due = tick + (2L << done);
+            due = tick + Backoff.delayAfter(2, done, Long.MAX_VALUE);
         }
         if (seen == null || version.compareTo(seen) > 0) {
             seen = version;

@@ -3,6 +3,7 @@
 package io.selvedge.replication.record;
 
 import io.selvedge.model.Bytes;
+import io.selvedge.model.Digests;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Slot;
 import io.selvedge.model.Subject;
@@ -10,7 +11,6 @@ import io.selvedge.wire.GossipMessage;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 
 /** SHA-256 over bytes, and over the names of records. */
@@ -18,12 +18,12 @@ public final class Sha256 {
     private Sha256() {}
 
     public static Bytes of(Bytes bytes) {
-        return Bytes.of(digest().digest(bytes.toArray()));
+        return Bytes.of(Digests.sha256().digest(bytes.toArray()));
     }
 
     /** Each part is preceded by its length, so that no two slots give the same input. */
     public static Bytes of(Slot slot) {
-        var digest = digest();
+        var digest = Digests.sha256();
         update(digest, slot.scope().toString());
         update(digest, slot.subject().toString());
         digest.update(ByteBuffer.allocate(4).putInt(slot.type().number()).flip());
@@ -32,7 +32,7 @@ public final class Sha256 {
     }
 
     public static Bytes of(RecordType type, Subject subject) {
-        var digest = digest();
+        var digest = Digests.sha256();
         digest.update(ByteBuffer.allocate(4).putInt(type.number()).flip());
         update(digest, subject.toString());
         return shortened(digest);
@@ -40,14 +40,6 @@ public final class Sha256 {
 
     public static Bytes shortened(MessageDigest digest) {
         return Bytes.of(Arrays.copyOf(digest.digest(), GossipMessage.HASH_SIZE));
-    }
-
-    public static MessageDigest digest() {
-        try {
-            return MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException everyJavaHasIt) {
-            throw new AssertionError(everyJavaHasIt);
-        }
     }
 
     private static void update(MessageDigest digest, String text) {

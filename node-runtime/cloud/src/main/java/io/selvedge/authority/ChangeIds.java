@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
-import io.selvedge.replication.record.Sha256;
+import io.selvedge.model.Digests;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.Map;
@@ -23,7 +23,7 @@ final class ChangeIds {
             last = wanted;
         } else if (!keys.equals(this.keys)) {
             var digest =
-                    Sha256.digest().digest((last + keys.keySet()).getBytes(StandardCharsets.UTF_8));
+                    Digests.sha256().digest((last + keys.keySet()).getBytes(StandardCharsets.UTF_8));
             last = HexFormat.of().formatHex(digest, 0, 8);
         }
         this.wanted = wanted;

@@ -3,10 +3,7 @@
 package io.selvedge.manifests;
 
 import io.selvedge.actors.intent.LastGood;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HexFormat;
+import io.selvedge.model.Digests;
 
 /**
  * A name for what is wanted, so that one who changes manifests can tell when an authority took
@@ -14,8 +11,6 @@ import java.util.HexFormat;
  * of host names are.
  */
 public final class IntentHash {
-    private static final int BYTES = 8;
-
     private IntentHash() {}
 
     public static String of(LastGood good) {
@@ -23,13 +18,6 @@ public final class IntentHash {
     }
 
     static String of(LastGood good, ManifestTexts texts) {
-        var text = String.join("\n", texts.of(good));
-        try {
-            var sha = MessageDigest.getInstance("SHA-256");
-            return HexFormat.of()
-                    .formatHex(sha.digest(text.getBytes(StandardCharsets.UTF_8)), 0, BYTES);
-        } catch (NoSuchAlgorithmException everyJavaHasIt) {
-            throw new AssertionError(everyJavaHasIt);
-        }
+        return Digests.shortHex(String.join("\n", texts.of(good)));
     }
 }

@@ -82,16 +82,7 @@ record IpBatch(
             case IpResource.Device _ -> 1;
             case IpResource.Address _, IpResource.PodBridge _, IpResource.ProbePod _ -> 2;
             case IpResource.DeviceRoute _ -> 3;
-            case IpResource.RuleToMain _,
-                    IpResource.Precedence _,
-                    IpResource.NearRule _,
-                    IpResource.RuleToTable _,
-                    IpResource.ProbeRule _,
-                    IpResource.AnswerRule _,
-                    IpResource.ProbeStop _,
-                    IpResource.SourceRule _,
-                    IpResource.SpecificRule _ ->
-                    4;
+            case IpResource.Rule _, IpResource.Precedence _ -> 4;
             case IpResource.PathRoute _,
                     IpResource.ProbeRoute _,
                     IpResource.EdgeRoute _,
@@ -141,22 +132,7 @@ record IpBatch(
             case IpResource.ProbePod _, IpResource.Precedence _ -> {}
             case IpResource.DeviceRoute(var to, var device) ->
                     first.add("route add " + deviceRoute(to, device));
-            case IpResource.RuleToMain(var to, var priority) ->
-                    rules(to.isV6()).add("rule add " + rule(to, priority));
-            case IpResource.NearRule rule -> rules(rule.to().isV6()).add("rule add " + near(rule));
-            case IpResource.RuleToTable(var v6, var table, var priority) ->
-                    rules(v6).add("rule add " + rule("lookup " + table, priority));
-            case IpResource.ProbeRule(var from, var table, var priority) ->
-                    rules(from.isV6())
-                            .add("rule add " + rule(probes(from) + "lookup " + table, priority));
-            case IpResource.AnswerRule rule ->
-                    rules(rule.from().isV6()).add("rule add " + answers(rule));
-            case IpResource.ProbeStop(var from, var priority) ->
-                    rules(from.isV6())
-                            .add("rule add " + rule(probes(from) + "unreachable", priority));
-            case IpResource.SourceRule rule ->
-                    rules(rule.from().isV6()).add("rule add " + source(rule));
-            case IpResource.SpecificRule rule -> rules(rule.v6()).add("rule add " + specific(rule));
+            case IpResource.Rule rule -> changeRule("add", rule);
             case IpResource.UplinkRoute route -> last.add("route replace " + uplinkRoute(route));
             case IpResource.EdgeRoute route -> last.add("route replace " + edgeRoute(route));
             case IpResource.PathRoute route -> first.add("route replace " + pathRoute(route));
@@ -180,22 +156,7 @@ record IpBatch(
             case IpResource.ProbePod _, IpResource.Precedence _ -> {}
             case IpResource.DeviceRoute(var to, var device) ->
                     last.add("route del " + deviceRoute(to, device));
-            case IpResource.RuleToMain(var to, var priority) ->
-                    rules(to.isV6()).add("rule del " + rule(to, priority));
-            case IpResource.NearRule rule -> rules(rule.to().isV6()).add("rule del " + near(rule));
-            case IpResource.RuleToTable(var v6, var table, var priority) ->
-                    rules(v6).add("rule del " + rule("lookup " + table, priority));
-            case IpResource.ProbeRule(var from, var table, var priority) ->
-                    rules(from.isV6())
-                            .add("rule del " + rule(probes(from) + "lookup " + table, priority));
-            case IpResource.AnswerRule rule ->
-                    rules(rule.from().isV6()).add("rule del " + answers(rule));
-            case IpResource.ProbeStop(var from, var priority) ->
-                    rules(from.isV6())
-                            .add("rule del " + rule(probes(from) + "unreachable", priority));
-            case IpResource.SourceRule rule ->
-                    rules(rule.from().isV6()).add("rule del " + source(rule));
-            case IpResource.SpecificRule rule -> rules(rule.v6()).add("rule del " + specific(rule));
+            case IpResource.Rule rule -> changeRule("del", rule);
             case IpResource.UplinkRoute route -> last.add("route del " + uplinkRoute(route));
             case IpResource.EdgeRoute route -> last.add("route del " + edgeRoute(route));
             case IpResource.PathRoute route -> last.add("route del " + pathRoute(route));
@@ -215,8 +176,38 @@ record IpBatch(
                 + HexFormat.ofDelimiter(":").formatHex(bytes, bytes.length - 4, bytes.length);
     }
 
-    private List<String> rules(boolean v6) {
-        return v6 ? rules6 : rules4;
+    /** Appends the command that adds or deletes a policy routing rule. */
+    private void changeRule(String verb, IpResource.Rule rule) {
+        var selector =
+                switch (rule) {
+                    case IpResource.RuleToMain(var to, _) -> "to %s lookup main".formatted(to);
+                    case IpResource.NearRule near ->
+                            "iif %s to %s lookup main".formatted(near.from(), near.to());
+                    case IpResource.RuleToTable(_, var table, _) -> "lookup " + table;
+                    case IpResource.ProbeRule(var from, var table, _) ->
+                            probes(from) + "lookup " + table;
+                    case IpResource.AnswerRule reply ->
+                            "from %s oif %s lookup %d"
+                                    .formatted(reply.from(), reply.device(), reply.table());
+                    case IpResource.ProbeStop(var from, _) -> probes(from) + "unreachable";
+                    case IpResource.SourceRule source ->
+                            "from %s lookup %d".formatted(source.from(), source.table());
+                    case IpResource.SpecificRule _ -> "lookup main suppress_prefixlength 0";
+                };
+        (isV6(rule) ? rules6 : rules4).add("rule " + verb + " " + rule(selector, rule.priority()));
+    }
+
+    private static boolean isV6(IpResource.Rule rule) {
+        return switch (rule) {
+            case IpResource.RuleToMain each -> each.to().isV6();
+            case IpResource.NearRule each -> each.to().isV6();
+            case IpResource.RuleToTable each -> each.v6();
+            case IpResource.ProbeRule each -> each.from().isV6();
+            case IpResource.AnswerRule each -> each.from().isV6();
+            case IpResource.ProbeStop each -> each.from().isV6();
+            case IpResource.SourceRule each -> each.from().isV6();
+            case IpResource.SpecificRule each -> each.v6();
+        };
     }
 
     private static String unreachable(Cidr to) {
@@ -258,14 +249,6 @@ record IpBatch(
                         route.table());
     }
 
-    private static String source(IpResource.SourceRule rule) {
-        return rule("from %s lookup %d".formatted(rule.from(), rule.table()), rule.priority());
-    }
-
-    private static String specific(IpResource.SpecificRule rule) {
-        return rule("lookup main suppress_prefixlength 0", rule.priority());
-    }
-
     private static String probeRoute(IpResource.ProbeRoute route) {
         return "%s dev %s src %s proto %d table %d"
                 .formatted(
@@ -278,20 +261,6 @@ record IpBatch(
 
     private static String probes(IpAddress from) {
         return "from %s tos 0x%02x ".formatted(from, IpResource.PROBE_TOS);
-    }
-
-    private static String answers(IpResource.AnswerRule rule) {
-        return rule(
-                "from %s oif %s lookup %d".formatted(rule.from(), rule.device(), rule.table()),
-                rule.priority());
-    }
-
-    private static String near(IpResource.NearRule rule) {
-        return rule("iif %s to %s lookup main".formatted(rule.from(), rule.to()), rule.priority());
-    }
-
-    private static String rule(Cidr to, int priority) {
-        return rule("to %s lookup main".formatted(to), priority);
     }
 
     static String rule(String what, int priority) {

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
+import io.selvedge.model.Digests;
 import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.FilterResource.OwnPods;
 import io.selvedge.plan.FilterResource.Pair;
@@ -61,6 +62,6 @@ public record BootFilter(String script) implements Resource {
 
     @Override
     public String key() {
-        return "boot filter " + FilterFingerprint.digest(script);
+        return "boot filter " + Digests.sha256Hex(script);
     }
 }

@@ -5,15 +5,12 @@ package io.selvedge.driver.nft;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.file.BoundedFile;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.Digests;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.FilterResource;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -24,10 +21,10 @@ import org.jspecify.annotations.Nullable;
  * its own way, so the listing is compared with itself. Without a seal the skeleton counts as
  * missing, which costs one more replacement and no packet.
  */
-public final class FilterFingerprint {
+final class FilterFingerprint {
     /** Changes with every change of our rules, so that a new version replaces those of an old. */
     private static final String RULES =
-            digest(
+            Digests.sha256Hex(
                     NftScript.replaceTable(
                             new FilterResource.Skeleton(
                                     new TreeSet<>(List.of("tun")),
@@ -77,14 +74,5 @@ public final class FilterFingerprint {
     void remove() throws IOException {
         written = null;
         Files.deleteIfExists(file);
-    }
-
-    public static String digest(String text) {
-        try {
-            var sha = MessageDigest.getInstance("SHA-256");
-            return HexFormat.of().formatHex(sha.digest(text.getBytes(StandardCharsets.UTF_8)));
-        } catch (NoSuchAlgorithmException impossible) {
-            throw new AssertionError(impossible);
-        }
     }
 }

@@ -9,60 +9,15 @@ import java.util.Locale;
 
 /** The sets of our table. Each stands twice, once a family. */
 enum FilterSet {
-    PAIRS(0, 2) {
-        @Override
-        FilterResource resource(List<Cidr> sides) {
-            return new FilterResource.Pair(sides.getFirst(), sides.getLast());
-        }
-    },
-    OWN(1, 1) {
-        @Override
-        FilterResource resource(List<Cidr> sides) {
-            return new FilterResource.OwnPods(sides.getFirst());
-        }
-    },
-    CLUSTER(2, 1) {
-        @Override
-        FilterResource resource(List<Cidr> sides) {
-            return new FilterResource.Cluster(sides.getFirst());
-        }
-    },
-    FABRIC(3, 1) {
-        @Override
-        FilterResource resource(List<Cidr> sides) {
-            return new FilterResource.Fabric(sides.getFirst());
-        }
-    },
-    SERVICES(4, 1) {
-        @Override
-        FilterResource resource(List<Cidr> sides) {
-            return new FilterResource.Services(sides.getFirst());
-        }
-    },
-    UNDERLAY(5, 1) {
-        @Override
-        FilterResource resource(List<Cidr> sides) {
-            return new FilterResource.Underlay(sides.getFirst());
-        }
-    },
-    LAN(6, 1) {
-        @Override
-        FilterResource resource(List<Cidr> sides) {
-            return new FilterResource.Lan(sides.getFirst());
-        }
-    },
-    CLOUD(7, 1) {
-        @Override
-        FilterResource resource(List<Cidr> sides) {
-            return new FilterResource.CloudPods(sides.getFirst());
-        }
-    },
-    OPEN(8, 1) {
-        @Override
-        FilterResource resource(List<Cidr> sides) {
-            return new FilterResource.OpenEdge(sides.getFirst());
-        }
-    };
+    PAIRS(0, 2),
+    OWN(1, 1),
+    CLUSTER(2, 1),
+    FABRIC(3, 1),
+    SERVICES(4, 1),
+    UNDERLAY(5, 1),
+    LAN(6, 1),
+    CLOUD(7, 1),
+    OPEN(8, 1);
 
     /** Its number in the set of covered elements. */
     final int code;
@@ -83,7 +38,19 @@ enum FilterSet {
         throw new IllegalArgumentException("no set has the number " + code);
     }
 
-    abstract FilterResource resource(List<Cidr> sides);
+    FilterResource resource(List<Cidr> cidrs) {
+        return switch (this) {
+            case PAIRS -> new FilterResource.Pair(cidrs.getFirst(), cidrs.getLast());
+            case OWN -> new FilterResource.OwnPods(cidrs.getFirst());
+            case CLUSTER -> new FilterResource.Cluster(cidrs.getFirst());
+            case FABRIC -> new FilterResource.Fabric(cidrs.getFirst());
+            case SERVICES -> new FilterResource.Services(cidrs.getFirst());
+            case UNDERLAY -> new FilterResource.Underlay(cidrs.getFirst());
+            case LAN -> new FilterResource.Lan(cidrs.getFirst());
+            case CLOUD -> new FilterResource.CloudPods(cidrs.getFirst());
+            case OPEN -> new FilterResource.OpenEdge(cidrs.getFirst());
+        };
+    }
 
     /** The name in nft of one family's set. */
     String in(boolean v6) {

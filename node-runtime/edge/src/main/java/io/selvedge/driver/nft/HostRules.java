@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
+import io.selvedge.model.Digests;
 import io.selvedge.plan.HostConfig;
 import io.selvedge.plan.HostNat;
 import io.selvedge.plan.IkeWorker;
@@ -64,7 +65,7 @@ public record HostRules(String script) implements Resource {
 
     @Override
     public String key() {
-        return "host rules " + FilterFingerprint.digest(script);
+        return "host rules " + Digests.sha256Hex(script);
     }
 
     /**

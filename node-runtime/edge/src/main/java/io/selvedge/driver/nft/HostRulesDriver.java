@@ -6,6 +6,7 @@ import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.Commands;
 import io.selvedge.driver.Driver;
 import io.selvedge.file.BoundedFile;
+import io.selvedge.model.Digests;
 import io.selvedge.plan.Diff;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -67,7 +68,7 @@ public final class HostRulesDriver implements Driver<HostRules> {
     }
 
     private String listed() throws IOException {
-        return FilterFingerprint.digest(
+        return Digests.sha256Hex(
                 commands.attempt(Map.of(), "", List.of("nft", "list table " + HostRules.TABLE))
                         .stdout());
     }

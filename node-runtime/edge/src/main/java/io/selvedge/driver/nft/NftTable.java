@@ -3,6 +3,7 @@
 package io.selvedge.driver.nft;
 
 import com.fasterxml.jackson.jr.ob.JSON;
+import io.selvedge.model.Digests;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -122,7 +123,7 @@ record NftTable(
         }
 
         NftTable table() throws IOException {
-            var fingerprint = FilterFingerprint.digest(JSON.std.asString(shape));
+            var fingerprint = Digests.sha256Hex(JSON.std.asString(shape));
             var cover = new IntervalCover(standing, covered);
             return new NftTable(cover, sets, reshaped, hasChains, counters, strangers, fingerprint);
         }

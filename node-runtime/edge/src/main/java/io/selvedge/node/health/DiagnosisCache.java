@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.health;
 
+import io.selvedge.model.Backoff;
 import io.selvedge.paths.PeerHealth.Fault;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -40,7 +41,7 @@ final class DiagnosisCache {
     /** What was found, how often it was searched, and when last. */
     private record Finding(UnreachablePeer.Kind kind, @Nullable Fault fault, int times, long at) {
         long due() {
-            return at + Math.min(AGAIN_MILLIS << Math.min(times - 1, 8), AGAIN_MILLIS_MAX);
+            return at + Backoff.delayAfter(AGAIN_MILLIS, times - 1, AGAIN_MILLIS_MAX);
         }
     }
 

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
+import io.selvedge.model.Backoff;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
@@ -105,7 +106,7 @@ public final class ProbeRate {
                         : PERIOD_MILLIS;
         long shortest = (long) PROBES * period;
         boolean again = ever && now - until < ALERT_MILLIS;
-        long longer = Math.min(2 * (until - since), ALERT_MILLIS_MAX);
+        long longer = Backoff.delayAfter(until - since, 1, ALERT_MILLIS_MAX);
         long length = again ? Math.max(longer, shortest) : shortest;
         ever = true;
         since = now;

@@ -3,8 +3,8 @@
 package io.selvedge.driver.nft.service;
 
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.driver.nft.FilterFingerprint;
 import io.selvedge.file.BoundedFile;
+import io.selvedge.model.Digests;
 import io.selvedge.plan.service.ServiceBaseConfig;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -65,7 +65,7 @@ final class ServiceFingerprint {
                 + "\n"
                 + rules.affinities()
                 + "\n"
-                + FilterFingerprint.digest(rules.script() + listing.replaceAll("\\s*#.*", ""))
+                + Digests.sha256Hex(rules.script() + listing.replaceAll("\\s*#.*", ""))
                 + "\n";
     }
 
