@@ -13,7 +13,7 @@ public record IkeProbe(IpAddress address, int port) implements Comparable<IkePro
     private static final Comparator<IkeProbe> ORDER =
             Comparator.comparing(IkeProbe::address).thenComparingInt(IkeProbe::port);
 
-    static IkeProbe at(IkeSa association) {
+    public static IkeProbe at(IkeSa association) {
         return new IkeProbe(association.remoteAddress(), association.remotePort());
     }
 

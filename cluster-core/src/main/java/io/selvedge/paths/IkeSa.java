@@ -72,7 +72,7 @@ public record IkeSa(
      * The children that select more of the fabric than the two ends; {@code own} is this end's
      * address in it.
      */
-    List<Child> wide(@Nullable IpAddress own) {
+    public List<Child> wide(@Nullable IpAddress own) {
         return !transit.isEmpty()
                 ? transit
                 : children.stream().filter(child -> own != null && child.isWide(own)).toList();
@@ -108,7 +108,7 @@ public record IkeSa(
      * The newest child's number; 0 without any. Of several that fit a packet the newest child takes
      * it, and that need not be of the association that was begun last: one may take long.
      */
-    long newestChild() {
+    public long newestChild() {
         return children.stream().mapToLong(Child::id).max().orElse(0);
     }
 
@@ -150,13 +150,13 @@ public record IkeSa(
     }
 
     /** Of two daemons' the ages tell, for each counts by itself. */
-    boolean isNewerThan(IkeSa other) {
+    public boolean isNewerThan(IkeSa other) {
         return (Objects.equals(workerOf(id), workerOf(other.id)) || age.equals(other.age))
                 ? id > other.id
                 : age.compareTo(other.age) < 0;
     }
 
-    IkeSa newer(IkeSa other) {
+    public IkeSa newer(IkeSa other) {
         return other.isNewerThan(this) ? other : this;
     }
 

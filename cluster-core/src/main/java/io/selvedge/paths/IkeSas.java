@@ -9,7 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Questions to a list of associations. */
-final class IkeSas {
+public final class IkeSas {
     /**
      * What {@link io.selvedge.plan.IpsecResource.Connection#name} puts behind a peer's name: of the
      * keys, and of everything.
@@ -20,24 +20,24 @@ final class IkeSas {
 
     private IkeSas() {}
 
-    static List<IkeSa> of(String connection, List<IkeSa> associations) {
+    public static List<IkeSa> of(String connection, List<IkeSa> associations) {
         return associations.stream().filter(a -> a.connection().equals(connection)).toList();
     }
 
-    static boolean carries(IkeSa association) {
+    public static boolean carries(IkeSa association) {
         return association.state() == IkeSa.State.ESTABLISHED && !association.children().isEmpty();
     }
 
-    static boolean isConnecting(IkeSa association) {
+    public static boolean isConnecting(IkeSa association) {
         return association.state() == IkeSa.State.CONNECTING;
     }
 
-    static long packetsIn(IkeSa association) {
+    public static long packetsIn(IkeSa association) {
         return association.children().stream().mapToLong(IkeSa.Child::packetsIn).sum();
     }
 
     /** The peer that a connection's name starts with; null when the connection is not ours. */
-    static @Nullable String peerOf(String connection) {
+    public static @Nullable String peerOf(String connection) {
         int dash = connection.length() - HASH_LENGTH - 1;
         if (dash < 1 || connection.charAt(dash) != '-') {
             return null;
@@ -72,7 +72,7 @@ final class IkeSas {
     }
 
     /** Whether it has the second child that a connection wants, or none where that wants none. */
-    static boolean hasTransit(IkeSa association, Connection connection) {
+    public static boolean hasTransit(IkeSa association, Connection connection) {
         var wanted = connection.transit();
         return wanted == null
                 ? association.transit().isEmpty()
@@ -84,26 +84,26 @@ final class IkeSas {
      * Whether what is wanted goes by it: all, or one family of two where the peer has no other. One
      * whose peer's plan is another carries what both plans have in common.
      */
-    static boolean isAccepted(IkeSa association, Connection connection) {
+    public static boolean isAccepted(IkeSa association, Connection connection) {
         return association.children().stream()
                 .allMatch(child -> connection.accepts(child.local(), child.remote()));
     }
 
     /** Whether all that is wanted goes by it, of either family. */
-    static boolean isWhole(IkeSa association, Connection connection) {
+    public static boolean isWhole(IkeSa association, Connection connection) {
         return association.children().stream()
                 .anyMatch(child -> connection.isFor(child.local(), child.remote()));
     }
 
     /** Whether packets from an address to a prefix go by any of them. */
-    static boolean take(List<IkeSa> associations, IpAddress source, Cidr to) {
+    public static boolean take(List<IkeSa> associations, IpAddress source, Cidr to) {
         return associations.stream()
                 .flatMap(each -> each.children().stream())
                 .anyMatch(child -> child.takes(source, to));
     }
 
     /** Whether two connections with one peer authenticate both ends by the same keys. */
-    static boolean haveSameKeys(String connection, String other) {
+    public static boolean haveSameKeys(String connection, String other) {
         return keysOf(connection).equals(keysOf(other));
     }
 

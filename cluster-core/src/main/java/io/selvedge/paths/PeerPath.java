@@ -45,11 +45,11 @@ public record PeerPath(
         public static final Course PLAIN = new Course(null, false, false);
     }
 
-    PeerPath since(long millis) {
+    public PeerPath since(long millis) {
         return new PeerPath(peer, state, way, ikeIds, childIds, millis, course);
     }
 
-    boolean sameWay(PeerPath other) {
+    public boolean sameWay(PeerPath other) {
         return state == other.state && way == other.way;
     }
 

@@ -19,10 +19,10 @@ import org.jspecify.annotations.Nullable;
  * @param own those that carry what is planned
  * @param former those by another plan: one of before, or the peer's, which may be behind or ahead
  */
-record PeerSas(List<IkeSa> own, List<IkeSa> former) {
+public record PeerSas(List<IkeSa> own, List<IkeSa> former) {
     private static final long NONE = 0;
 
-    static PeerSas with(PeerPlan peer, ObservedPaths observed) {
+    public static PeerSas with(PeerPlan peer, ObservedPaths observed) {
         var connection = peer.connection();
         var own = new ArrayList<IkeSa>();
         var former = new ArrayList<IkeSa>();
@@ -41,18 +41,18 @@ record PeerSas(List<IkeSa> own, List<IkeSa> former) {
         return new PeerSas(List.copyOf(own), List.copyOf(former));
     }
 
-    boolean stand() {
+    public boolean stand() {
         return !own.isEmpty() || !former.isEmpty();
     }
 
-    Stream<IkeSa> all() {
+    public Stream<IkeSa> all() {
         return Stream.concat(own.stream(), former.stream());
     }
 
     /**
      * The number of the newest child that is for more than the two ends; zero when there is none.
      */
-    long widest(@Nullable IpAddress address) {
+    public long widest(@Nullable IpAddress address) {
         return all().flatMap(each -> each.wide(address).stream())
                 .mapToLong(IkeSa.Child::id)
                 .max()
@@ -64,7 +64,7 @@ record PeerSas(List<IkeSa> own, List<IkeSa> former) {
      * that of the newest association that takes what is relayed. While none does, what is for the
      * peer's pods goes to the main daemon, which alone can pass it on to another connector.
      */
-    List<PathRoute> into(List<PathRoute> routes, IpAddress peer, @Nullable IpAddress self) {
+    public List<PathRoute> into(List<PathRoute> routes, IpAddress peer, @Nullable IpAddress self) {
         var wide = all().filter(each -> !each.wide(self).isEmpty()).reduce(IkeSa::newer);
         var worker =
                 wide.or(() -> all().reduce(IkeSa::newer))
@@ -81,17 +81,17 @@ record PeerSas(List<IkeSa> own, List<IkeSa> former) {
     }
 
     /** Those of the connection that is planned, else those that stand in for it. */
-    List<IkeSa> newest() {
+    public List<IkeSa> newest() {
         return own.isEmpty() ? former : own;
     }
 
     /** Whether nothing else takes packets by a route than tunnels by another plan. */
-    boolean takeInPart(PathRoute route) {
+    public boolean takeInPart(PathRoute route) {
         return own.isEmpty() && IkeSas.take(former, route.source(), route.to());
     }
 
     /** The id of the association that takes packets; zero when there is none. */
-    long taking() {
+    public long taking() {
         return all().max(Comparator.comparingLong(IkeSa::newestChild)).map(IkeSa::id).orElse(NONE);
     }
 
@@ -99,12 +99,12 @@ record PeerSas(List<IkeSa> own, List<IkeSa> former) {
      * Whether the planned connection takes packets here, and the peer is known to send through it:
      * what came in came by it, or there is nothing else that it could have come by.
      */
-    boolean succeed() {
+    public boolean succeed() {
         return own.stream().anyMatch(each -> each.id() == taking()) && (former.isEmpty() || hear());
     }
 
     /** How many packets all of them have seen, by one of their counters. */
-    long packets(ToLongFunction<IkeSa.Child> counter) {
+    public long packets(ToLongFunction<IkeSa.Child> counter) {
         return all().flatMap(each -> each.children().stream()).mapToLong(counter).sum();
     }
 

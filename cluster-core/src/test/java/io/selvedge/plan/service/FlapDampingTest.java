@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
 import io.selvedge.paths.Health;
-import io.selvedge.paths.RttEstimator;
+import io.selvedge.paths.liveness.RttEstimator;
 import io.selvedge.plan.service.PeerLink.State;
 import io.selvedge.replication.gossip.Statements;
 import java.util.ArrayList;

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 /**
  * The shell of the path logic: reads associations, probes fabric addresses, and does what {@link
- * io.selvedge.paths.PathLogic} decides.
+ * io.selvedge.paths.select.PathLogic} decides.
  */
 @NullMarked
 package io.selvedge.node.paths;

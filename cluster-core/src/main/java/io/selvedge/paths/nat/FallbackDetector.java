@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.paths.nat;
+
+import io.selvedge.paths.IkeProbe;
+import io.selvedge.paths.ObservedPaths;
+
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Subject;
+import io.selvedge.plan.PeerPlan;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides with IKE probes which connectors must be reached through a fallback endpoint. To prevent
+ * flapping, a connector is probed only after its tunnel has been suspect for a while, and the node
+ * switches in either direction only after an unbroken series of replies. Not thread-safe; times are
+ * milliseconds of a monotonic clock.
+ */
+public abstract class FallbackDetector {
+    /** The number of consecutive replies that confirm an endpoint: three seconds of probing. */
+    public static final int REQUIRED_REPLIES = 6;
+
+    /** The time for which a tunnel is suspect before probing starts. A handshake takes less. */
+    static final long PROBE_DELAY_MILLIS = 2_000;
+
+    /** A longer gap between two replies starts a new series. */
+    private static final long MAX_GAP_MILLIS = 2_500;
+
+    /** The endpoints to probe until the next step. */
+    final SortedSet<IkeProbe> targets = new TreeSet<>();
+
+    /** The time at which each connector's tunnel became suspect. */
+    final Map<Subject, Long> suspectSince = new HashMap<>();
+
+    private final Set<Subject> suspects = new HashSet<>();
+    private final Map<IkeProbe, Series> replies = new HashMap<>();
+
+    private record Series(int count, long firstAt, long lastAt) {}
+
+    /** Discards the subclass's results of the previous step. */
+    abstract void startStep();
+
+    /** Returns whether the connector needs the fallback, and adds to {@link #targets}. */
+    abstract boolean needsFallback(
+            PeerPlan peer, ObservedPaths observed, Set<IpAddress> unresponsive, long now);
+
+    /**
+     * Returns the connectors that need the fallback from now on.
+     *
+     * @param unresponsive the fabric addresses of the peers whose tunnels return no packets
+     */
+    public Set<Subject> step(
+            List<PeerPlan> connectors,
+            ObservedPaths observed,
+            Set<IpAddress> unresponsive,
+            long now) {
+        startStep();
+        targets.clear();
+        suspects.clear();
+        var fallback = new TreeSet<Subject>();
+        for (var peer : connectors) {
+            if (needsFallback(peer, observed, unresponsive, now)) {
+                fallback.add(peer.peer());
+            }
+        }
+        suspectSince.keySet().retainAll(suspects);
+        replies.keySet().retainAll(targets);
+        return fallback;
+    }
+
+    /** Returns the endpoints to probe until the next step. */
+    public SortedSet<IkeProbe> targets() {
+        return targets;
+    }
+
+    /** Records a reply to an IKE probe, unless the endpoint is not one of the targets. */
+    public void recordReply(IkeProbe target, long now) {
+        if (targets.contains(target)) {
+            var series = currentSeries(target, now);
+            replies.put(
+                    target,
+                    series == null
+                            ? new Series(1, now, now)
+                            : new Series(series.count() + 1, series.firstAt(), now));
+        }
+    }
+
+    /** Marks a connector's tunnel as suspect in this step, and returns for how long it has been. */
+    long markSuspect(PeerPlan peer, long now) {
+        suspects.add(peer.peer());
+        return now - suspectSince.computeIfAbsent(peer.peer(), _ -> now);
+    }
+
+    /** Returns whether the endpoint has replied recently. */
+    boolean isResponsive(IkeProbe target, long now) {
+        return currentSeries(target, now) != null;
+    }
+
+    /** Returns whether the endpoint has sent enough replies, over at least {@code spanMillis}. */
+    boolean isConfirmed(IkeProbe target, long spanMillis, long now) {
+        var series = currentSeries(target, now);
+        return series != null
+                && series.count() >= REQUIRED_REPLIES
+                && series.lastAt() - series.firstAt() >= spanMillis;
+    }
+
+    private @Nullable Series currentSeries(IkeProbe target, long now) {
+        var series = replies.get(target);
+        return series == null || now - series.lastAt() > MAX_GAP_MILLIS ? null : series;
+    }
+}

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.paths.nat;
+
+import io.selvedge.paths.IkeProbe;
+import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.PeerSas;
+
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Subject;
+import io.selvedge.plan.OverTcp;
+import io.selvedge.plan.PeerPlan;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+
+/**
+ * Finds the connectors that answer by TCP and not by UDP (N17), and when UDP is back. While one is
+ * silent, its daemon is knocked at both ways; where neither answers, nothing changes. Owned by one
+ * thread; times are milliseconds of a clock that never jumps.
+ */
+public final class TcpFallback extends FallbackDetector {
+    /**
+     * Answers lie so far apart at least: what waited in a stream during a cut is answered at once.
+     */
+    private static final long SPAN_MILLIS = 1_900;
+
+    private static final long TURN_MILLIS = 8_000;
+
+    private final Map<Subject, Long> turns = new HashMap<>();
+    private final Map<Subject, Integer> ports = new HashMap<>();
+    private final Map<IkeProbe, IkeProbe> doors = new HashMap<>();
+    private final Set<IpAddress> uplinks = new HashSet<>();
+
+    @Override
+    void startStep() {
+        doors.clear();
+        uplinks.clear();
+        ports.keySet().retainAll(suspectSince.keySet());
+    }
+
+    @Override
+    boolean needsFallback(
+            PeerPlan peer, ObservedPaths observed, Set<IpAddress> unresponsive, long now) {
+        var connection = peer.overUdp();
+        if (peer.detours().tcpPort() == 0
+                || connection == null
+                || connection.remoteAddresses().isEmpty()) {
+            return false;
+        }
+        var address = address(peer, connection.remoteAddresses(), now);
+        var udp =
+                connection.remotePorts().stream().map(port -> new IkeProbe(address, port)).toList();
+        var tcp = new IkeProbe(OverTcp.door(peer), OverTcp.PORT);
+        doors.put(tcp, new IkeProbe(address, peer.detours().tcpPort()));
+        if (connection.localAddress() != null) {
+            uplinks.add(connection.localAddress());
+        }
+        if (peer.detours().overUdp() != null) {
+            targets.addAll(udp);
+            return udp.stream().anyMatch(each -> !isConfirmed(each, SPAN_MILLIS, now));
+        }
+        if (!unresponsive.contains(peer.address())
+                && !PeerSas.with(peer, observed).own().isEmpty()) {
+            return false;
+        }
+        int remotePort = connection.remotePort();
+        if (!Objects.equals(ports.put(peer.peer(), remotePort), remotePort)) {
+            suspectSince.remove(peer.peer()); // The new port has not been tried yet.
+        }
+        if (markSuspect(peer, now) < PROBE_DELAY_MILLIS) {
+            return false;
+        }
+        targets.addAll(udp);
+        targets.add(tcp);
+        return isConfirmed(tcp, SPAN_MILLIS, now)
+                && udp.stream().anyMatch(each -> !isResponsive(each, now));
+    }
+
+    /** Of several, each in turn while it is in doubt; then the one that was last. */
+    private IpAddress address(PeerPlan peer, List<IpAddress> all, long now) {
+        var since = suspectSince.get(peer.peer());
+        if (since != null
+                && !isResponsive(new IkeProbe(OverTcp.door(peer), OverTcp.PORT), now)) {
+            turns.put(peer.peer(), (now - since) / TURN_MILLIS);
+        }
+        return all.get(Math.floorMod(turns.getOrDefault(peer.peer(), 0L), all.size()));
+    }
+
+    /** From where the streams of {@link #doors} are to come. */
+    public Set<IpAddress> uplinks() {
+        return uplinks;
+    }
+
+    /** By each door on loopback, the TCP port that it leads to. */
+    public Map<IkeProbe, IkeProbe> doors() {
+        return doors;
+    }
+}

@@ -1,0 +1,282 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.paths.sa;
+
+import io.selvedge.paths.IkeSa;
+import io.selvedge.paths.IkeSas;
+import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.PathAction;
+import io.selvedge.paths.liveness.StaleSaDetector;
+
+import io.selvedge.paths.PathAction.Initiate;
+import io.selvedge.paths.PathAction.Terminate;
+import io.selvedge.plan.IpsecResource.Connection;
+import io.selvedge.plan.PeerPlan;
+import io.selvedge.plan.PeerPlan.Daemon;
+import io.selvedge.plan.Plan;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Predicate;
+
+/**
+ * Keeps one association for each planned connection: initiates what is missing, folds duplicates,
+ * ends what is not planned, and what the peer has lost. Owned by one thread.
+ */
+public final class SaReconciler {
+    /** The first and the longest pause between two initiations of one connection. */
+    static final long RETRY_MIN_MILLIS = 1_000;
+
+    static final long RETRY_MAX_MILLIS = 30_000;
+
+    /** Nothing else leads to the cloud, so its tunnel is tried again soon. */
+    static final long RETRY_CONNECTOR_MILLIS = 2_000;
+
+    /** How long two associations of one connection may stand, as they do in passing. */
+    public static final long DUPLICATE_MILLIS = 10_000;
+
+    /** The first and the longest pause between two renewals of one tunnel that were in vain. */
+    static final long RENEWAL_MIN_MILLIS = 5_000;
+
+    static final long RENEWAL_MAX_MILLIS = 30_000;
+
+    /** The same for a tunnel that carries one family of two, for the peer may have no other. */
+    static final long OTHER_FAMILY_MAX_MILLIS = 3_600_000;
+
+    /** After so many attempts in vain, one after the other, something may be wrong here. */
+    static final int DOUBTFUL_ATTEMPTS = 4;
+
+    /** Between two doubts, whosever tunnels do not stand. */
+    static final long DOUBT_MILLIS = 5_000;
+
+    private final StaleSaDetector silent;
+    private final OrphanSaCleaner former = new OrphanSaCleaner();
+    private final Map<String, RetryState> attempts = new HashMap<>();
+    private final Map<String, RetryState> renewals = new HashMap<>();
+    private final Map<String, RetryState> completions = new HashMap<>();
+    private final Map<String, Long> duplicatesSince = new HashMap<>();
+
+    private boolean doubtful;
+    private long doubtedAt = Long.MIN_VALUE / 2;
+
+    public SaReconciler(StaleSaDetector silent) {
+        this.silent = silent;
+    }
+
+    /**
+     * @param succeeded whether what was planned with a peer before is needed no more
+     * @param rests whether nothing is to be begun with a peer for now
+     */
+    public List<PathAction> step(
+            Plan plan,
+            ObservedPaths observed,
+            Predicate<PeerPlan> succeeded,
+            Predicate<PeerPlan> rests,
+            long now) {
+        doubtful = false;
+        var actions = new ArrayList<PathAction>();
+        var planned = new HashMap<String, PeerPlan>();
+        for (var peer : plan.peers().values()) {
+            var connection = peer.connection();
+            if (connection != null) {
+                planned.put(connection.name(), peer);
+            }
+        }
+        endUnplanned(observed, planned, succeeded, now, actions);
+        for (var peer : planned.values()) {
+            var connection = Objects.requireNonNull(peer.connection());
+            var own = IkeSas.of(connection.name(), observed.with(peer));
+            foldDuplicates(peer.daemon(), connection, own, now, actions);
+            endDead(peer.daemon(), connection, own, now, actions);
+            endBarred(peer, observed, actions);
+            if (connection.initiator() && !rests.test(peer)) {
+                beginHiddenAnew(peer, observed, actions);
+                askForTheRest(peer.daemon(), connection, own, now, actions);
+                initiateWhenMissing(peer.daemon(), connection, own, now, actions);
+            }
+        }
+        attempts.keySet().retainAll(planned.keySet());
+        renewals.keySet().retainAll(planned.keySet());
+        completions.keySet().retainAll(planned.keySet());
+        return actions;
+    }
+
+    /**
+     * Whether, as of the last step, initiations fail again and again: then the daemon may lack what
+     * it was given.
+     */
+    public boolean isDoubtful() {
+        return doubtful;
+    }
+
+    /** What came of a connection that is not planned goes, at the latest when it is succeeded. */
+    private void endUnplanned(
+            ObservedPaths observed,
+            Map<String, PeerPlan> planned,
+            Predicate<PeerPlan> succeeded,
+            long now,
+            List<PathAction> actions) {
+        former.begin();
+        for (var daemon : Daemon.values()) {
+            var wanted = new HashMap<String, PeerPlan>();
+            planned.values().stream()
+                    .filter(peer -> peer.daemon() == daemon)
+                    .forEach(peer -> wanted.put(peer.name(), peer));
+            var associations = observed.of(daemon);
+            var look = new OrphanSaCleaner.Look(daemon, observed, wanted, succeeded, now);
+            for (var association : associations) {
+                var name = IkeSas.peerOf(association.connection());
+                if (name != null && !planned.containsKey(association.connection())) {
+                    var why = former.whyEnd(association, name, look);
+                    var action =
+                            why == null
+                                    ? former.overtake(association, name, look)
+                                    : terminate(daemon, association, why);
+                    if (action != null) {
+                        actions.add(action);
+                    }
+                }
+            }
+        }
+    }
+
+    private static void endBarred(PeerPlan peer, ObservedPaths observed, List<PathAction> actions) {
+        for (var each : observed.with(peer)) {
+            if (peer.detours().barred().contains(each.localAddress())) {
+                actions.add(terminate(peer.daemon(), each, "its uplink has used up its budget"));
+            }
+        }
+    }
+
+    private static void beginHiddenAnew(
+            PeerPlan peer, ObservedPaths observed, List<PathAction> actions) {
+        for (var hidden : OrphanSaCleaner.hidden(peer, observed)) {
+            actions.add(terminate(peer.daemon(), hidden, "hidden by one of another plan"));
+        }
+    }
+
+    /**
+     * Two standing associations of one connection: the newest stays, at both ends, once it is known
+     * to stand at both.
+     */
+    private void foldDuplicates(
+            Daemon daemon,
+            Connection connection,
+            List<IkeSa> own,
+            long now,
+            List<PathAction> actions) {
+        var carrying =
+                own.stream()
+                        .filter(IkeSas::carries)
+                        .filter(each -> IkeSas.isAccepted(each, connection))
+                        .toList();
+        if (carrying.size() < 2) {
+            duplicatesSince.remove(connection.name());
+            return;
+        }
+        long since =
+                Objects.requireNonNullElse(
+                        duplicatesSince.putIfAbsent(connection.name(), now), now);
+        long patience = connection.initiator() ? DUPLICATE_MILLIS : 2 * DUPLICATE_MILLIS;
+        var newest = carrying.stream().reduce(IkeSa::newer).orElseThrow();
+        if (now - since >= patience && IkeSas.packetsIn(newest) > 0) {
+            carrying.stream()
+                    .filter(each -> each.id() != newest.id())
+                    .forEach(
+                            old -> actions.add(terminate(daemon, old, "duplicate of a newer one")));
+            duplicatesSince.remove(connection.name());
+        }
+    }
+
+    /** What only this end holds goes; then it is missing, and initiated. */
+    private void endDead(
+            Daemon daemon,
+            Connection connection,
+            List<IkeSa> own,
+            long now,
+            List<PathAction> actions) {
+        var name = connection.name();
+        if (own.stream().anyMatch(each -> IkeSas.packetsIn(each) > 0)) {
+            renewals.remove(name);
+        }
+        var last = renewals.get(name);
+        for (var association : own) {
+            if (silent.isDead(daemon, association) && RetryState.isDue(last, now)) {
+                // To begin anew what does not come to stand costs no more than to go on with it.
+                var before = IkeSas.isConnecting(association) ? null : last;
+                var next = RetryState.after(before, now, RENEWAL_MIN_MILLIS, RENEWAL_MAX_MILLIS);
+                renewals.put(name, next);
+                attempts.remove(name);
+                actions.add(
+                        terminate(daemon, association, "silent, while its peer's daemon answers"));
+            }
+        }
+    }
+
+    /**
+     * What carries a part of what is planned is begun anew now and then: the peer's plan may be the
+     * same by now, or its machine have the other family.
+     */
+    private void askForTheRest(
+            Daemon daemon,
+            Connection connection,
+            List<IkeSa> own,
+            long now,
+            List<PathAction> actions) {
+        var name = connection.name();
+        for (var association : own) {
+            if (!IkeSas.carries(association)) {
+                continue;
+            }
+            if (IkeSas.isWhole(association, connection)) {
+                completions.remove(name);
+                continue;
+            }
+            boolean oneFamily = IkeSas.isAccepted(association, connection);
+            var last = completions.get(name);
+            if (RetryState.isDue(last, now)) {
+                long max = oneFamily ? OTHER_FAMILY_MAX_MILLIS : RENEWAL_MAX_MILLIS;
+                completions.put(name, RetryState.after(last, now, RENEWAL_MIN_MILLIS, max));
+                if (last != null) {
+                    var why =
+                            oneFamily
+                                    ? "it carries one family only"
+                                    : "it carries what the peer's plan had in common with ours";
+                    actions.add(terminate(daemon, association, why));
+                }
+            }
+        }
+    }
+
+    private void initiateWhenMissing(
+            Daemon daemon,
+            Connection connection,
+            List<IkeSa> own,
+            long now,
+            List<PathAction> actions) {
+        if (own.stream().anyMatch(IkeSas::carries)) {
+            attempts.remove(connection.name());
+            return;
+        }
+        boolean connecting = own.stream().anyMatch(IkeSas::isConnecting);
+        var attempt = attempts.get(connection.name());
+        if (!connecting && RetryState.isDue(attempt, now)) {
+            long max = daemon == Daemon.RELAY ? RETRY_CONNECTOR_MILLIS : RETRY_MAX_MILLIS;
+            var next = RetryState.soonAfter(attempt, now, RETRY_MIN_MILLIS, max);
+            attempts.put(connection.name(), next);
+            if (next.tries() % DOUBTFUL_ATTEMPTS == 0 && now - doubtedAt >= DOUBT_MILLIS) {
+                doubtful = true;
+                doubtedAt = now;
+            }
+            var cause = "tunnel to %s planned, and not standing".formatted(connection.remoteId());
+            actions.add(new Initiate(daemon, connection, cause));
+        }
+    }
+
+    public static Terminate terminate(Daemon daemon, IkeSa association, String why) {
+        var cause = "association of %s: %s".formatted(association.connection(), why);
+        return new Terminate(daemon, association.id(), association.connection(), cause);
+    }
+}

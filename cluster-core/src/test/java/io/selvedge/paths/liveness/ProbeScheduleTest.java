@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.paths.liveness;
+
+import io.selvedge.paths.IkeSa;
+import io.selvedge.paths.ObservedPaths;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.model.IpAddress;
+import io.selvedge.plan.Fabrics;
+import io.selvedge.plan.Fabrics.Attachment;
+import io.selvedge.plan.Fabrics.NodeShape;
+import io.selvedge.plan.Plan;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+
+/** Of two ends, one probes an idle tunnel: the other pays nothing until it has to doubt. */
+class ProbeScheduleTest {
+    private static final IpAddress FIRST = Fabrics.fabricAddress(1);
+    private static final IpAddress SECOND = Fabrics.fabricAddress(2);
+
+    /** Between two probes of the other end. */
+    private static final long PAUSE = 2_250;
+
+    private final ProbeSchedule asking = new ProbeSchedule();
+
+    @Test
+    void whatIsNotProvenIsAskedByBothEnds() {
+        assertThat(step(1, Set.of(), 0, 0, 0)).containsExactly(SECOND);
+        assertThat(new ProbeSchedule().step(plan(2), tunnel(2, 0, 0), Set.of(), 0))
+                .containsExactly(FIRST);
+    }
+
+    @Test
+    void theEndThatInitiatedAsksOn() {
+        for (int i = 0; i < 100; i++) {
+            assertThat(step(1, Set.of("node2"), i, i, i * PAUSE)).containsExactly(SECOND);
+        }
+    }
+
+    @Test
+    void theOtherAsksOnlyWhenItHearsNoProbe() {
+        for (int i = 0; i < 100; i++) {
+            assertThat(step(2, Set.of("node1"), i, i, i * PAUSE)).isEmpty();
+        }
+        long last = 99 * PAUSE;
+        assertThat(step(2, Set.of("node1"), 99, 99, last + ProbeSchedule.STILL_MILLIS - 1))
+                .isEmpty();
+        long still = last + ProbeSchedule.STILL_MILLIS;
+        assertThat(step(2, Set.of("node1"), 99, 99, still)).containsExactly(FIRST);
+        assertThat(step(2, Set.of("node1"), 150, 150, still + ProbeSchedule.ASKS_MILLIS - 1))
+                .containsExactly(FIRST);
+        assertThat(step(2, Set.of("node1"), 151, 151, still + ProbeSchedule.ASKS_MILLIS)).isEmpty();
+    }
+
+    @Test
+    void orWhenNothingComesBackForWhatPodsSend() {
+        assertThat(step(2, Set.of("node1"), 5, 5, 0)).isEmpty();
+        assertThat(step(2, Set.of("node1"), 5, 5 + ProbeSchedule.UNANSWERED - 1, 500)).isEmpty();
+        assertThat(step(2, Set.of("node1"), 5, 5 + ProbeSchedule.UNANSWERED, 1_000))
+                .containsExactly(FIRST);
+    }
+
+    private SortedSet<IpAddress> step(int self, Set<String> carrying, long in, long out, long now) {
+        return asking.step(plan(self), tunnel(self, in, out), carrying, now);
+    }
+
+    /** Node 1 is behind NAT, so it initiates. */
+    private static Plan plan(int self) {
+        return Fabrics.plan(
+                self,
+                Fabrics.view(
+                        Fabrics.of(
+                                List.of(
+                                        new NodeShape(1, "a", Attachment.NATED),
+                                        new NodeShape(2, "b", Attachment.PUBLIC)),
+                                Map.of("line", List.of(1, 2)))));
+    }
+
+    private static ObservedPaths tunnel(int self, long in, long out) {
+        var peer = Objects.requireNonNull(plan(self).peers().get(Fabrics.subject(3 - self)));
+        var connection = Objects.requireNonNull(peer.connection());
+        var association =
+                new IkeSa(
+                        7,
+                        connection.name(),
+                        peer.name(),
+                        IkeSa.State.ESTABLISHED,
+                        connection.initiator(),
+                        IpAddress.parse("10.99.1.2"),
+                        IpAddress.parse("10.99.2.2"),
+                        4500,
+                        Duration.ofMinutes(1),
+                        List.of(
+                                new IkeSa.Child(
+                                        1,
+                                        connection.localSelectors(),
+                                        connection.remoteSelectors(),
+                                        "c1",
+                                        "c2",
+                                        in,
+                                        out)));
+        return new ObservedPaths(List.of(), List.of(association), new TreeSet<>());
+    }
+}

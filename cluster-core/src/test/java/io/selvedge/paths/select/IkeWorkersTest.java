@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.paths.select;
+
+import io.selvedge.paths.IkeSa;
+import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.PathAction;
+import io.selvedge.paths.liveness.ProbeLog;
+import io.selvedge.paths.liveness.StaleSaDetector;
+
+import static io.selvedge.plan.Fabrics.subject;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.plan.Fabrics;
+import io.selvedge.plan.Fabrics.Attachment;
+import io.selvedge.plan.Fabrics.NodeShape;
+import io.selvedge.plan.IkeWorker;
+import io.selvedge.plan.IpResource.PathRoute;
+import io.selvedge.plan.IpsecResource.Connection;
+import io.selvedge.plan.IpsecResource.Selectors;
+import io.selvedge.plan.OverTcp;
+import io.selvedge.plan.Plan;
+import io.selvedge.plan.WorkerBypassPlan;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Sixteen edges, and two connectors that share their tunnels out (Q3). */
+class IkeWorkersTest {
+    private static final int OTHER_CONNECTOR = 17;
+
+    private final Plan connector = plan(0, true);
+    private final Plan edge = plan(1, true);
+    private final IkeWorker worker = IkeWorker.of(Objects.requireNonNull(edge.ownAddress()));
+    private final PathLogic logic = new PathLogic(new ProbeLog());
+    private Plan kept = edge;
+    private long now;
+
+    @Test
+    void eachEdgeComesToTheOneWorkerThatHoldsItsConnection() {
+        for (int node = 1; node < OTHER_CONNECTOR; node++) {
+            var key = connection(connector, node).key();
+            assertThat(IkeWorker.ALL)
+                    .filteredOn(each -> each.share(connector).containsKey(key))
+                    .extracting(IkeWorker::port)
+                    .containsExactly(connection(plan(node, true), 0).remotePort());
+        }
+        assertThat(IkeWorker.ALL)
+                .as("two edges and the key")
+                .allMatch(each -> each.share(connector).size() == 3);
+    }
+
+    @Test
+    void theMainDaemonHoldsWhatItWouldWithoutThemAndNobodyElseRunsAny() {
+        assertThat(connector.relay().keySet()).isEqualTo(plan(0, false).relay().keySet());
+        assertThat(connection(WorkerBypassPlan.of(edge, Set.of(subject(0))), 0))
+                .isEqualTo(connection(plan(1, false), 0));
+        assertThat(worker.share(plan(0, false))).isEmpty();
+        assertThat(worker.share(edge)).isEmpty();
+    }
+
+    @Test
+    void routesLeadToTheNewestTunnelThatCanCarryAll() {
+        assertThat(devices(tunnel(60, true))).containsOnly("ipsec0");
+        assertThat(devices(tunnel(60, true), tunnel(0, false).in(worker))).containsOnly("ipsec0");
+        assertThat(devices(tunnel(60, true), tunnel(1, true).in(worker)))
+                .containsOnly(worker.device());
+        assertThat(devices(tunnel(1, true), tunnel(60, true).in(worker))).containsOnly("ipsec0");
+        assertThat(devices(tunnel(0, false).in(worker)))
+                .as("to its pods, and to itself")
+                .containsExactly("ipsec0", worker.device());
+    }
+
+    @Test
+    void ofTwoDaemonsTunnelsTheOlderIsEndedWhateverTheirNumbers() {
+        var older = tunnel(60, true).in(worker);
+        var both = seen(tunnel(1, true), older);
+        var _ = logic.step(connector, both, 0);
+
+        assertThat(
+                        logic.step(connector, both, 30_000).actions().stream()
+                                .flatMap(each ->
+                                        each instanceof PathAction.Terminate(_, var id, _, _)
+                                                ? Stream.of(id)
+                                                : Stream.empty()))
+                .containsOnly(older.id());
+    }
+
+    @Test
+    void anEdgeWhoseWorkerAloneIsSilentGoesToTheMainDaemonAndReturns() {
+        assertThat(ports(20, _ -> false)).containsExactly(worker.port());
+        assertThat(ports(4, port -> port != worker.port()))
+                .as("a connector starts")
+                .containsExactly(worker.port());
+        assertThat(ports(20, _ -> true)).containsExactly(worker.port());
+        assertThat(ports(200, port -> port != worker.port())).containsExactly(worker.port(), 500);
+        assertThat(ports(70, _ -> true)).containsExactly(500, worker.port());
+    }
+
+    @Test
+    void anEdgeLeavesTcpForTheMainDaemonToo() {
+        assertThat(ports(20, port -> port == OverTcp.PORT))
+                .containsExactly(worker.port(), OverTcp.PORT);
+        assertThat(ports(20, port -> port != worker.port())).containsExactly(OverTcp.PORT, 500);
+    }
+
+    @Test
+    void aNewTunnelThatHearsNothingIsGivenTheTimeOfAConnectorsLook() {
+        var firstEnded = IntStream.range(0, 30).filter(this::isEndedUnanswered).findFirst();
+
+        assertThat(firstEnded).hasValue((int) StaleSaDetector.UNROUTED.toSeconds());
+    }
+
+    private boolean isEndedUnanswered(int second) {
+        var connection = connection(edge, 0);
+        var child =
+                new IkeSa.Child(
+                        1,
+                        connection.localSelectors(),
+                        connection.remoteSelectors(),
+                        "",
+                        "",
+                        0,
+                        5L * second);
+        var own =
+                new IkeSa(
+                        1,
+                        connection.name(),
+                        connection.remoteId(),
+                        IkeSa.State.ESTABLISHED,
+                        true,
+                        Fabrics.underlay(1),
+                        Fabrics.underlay(0),
+                        worker.port(),
+                        Duration.ofSeconds(second),
+                        List.of(child));
+        var steps = logic.step(edge, seen(own), second * 1_000L);
+        steps.knocks().forEach(knock -> logic.answered(knock, second * 1_000L));
+        return steps.actions().stream()
+                .anyMatch(each -> each.cause().contains("its peer's daemon answers"));
+    }
+
+    /** Where the edge begins its tunnel, in so many seconds in which none stands. */
+    private List<Integer> ports(int seconds, IntPredicate answering) {
+        var ports = new ArrayList<Integer>();
+        for (long end = now + seconds * 1_000L; now < end; now += 1_000) {
+            var steps = logic.step(kept, seen(), now);
+            steps.knocks().stream()
+                    .filter(knock -> answering.test(knock.port()))
+                    .flatMap(knock -> Stream.of(knock, knock))
+                    .forEach(knock -> logic.answered(knock, now));
+            kept = OverTcp.of(WorkerBypassPlan.of(edge, steps.pastWorkers()), steps.blocked());
+            int port = connection(kept, 0).remotePort();
+            if (ports.isEmpty() || ports.getLast() != port) {
+                ports.add(port);
+            }
+        }
+        return ports;
+    }
+
+    private Stream<String> devices(IkeSa... standing) {
+        return logic.step(connector, seen(standing), 0).routes().values().stream()
+                .flatMap(each ->
+                        each.resource() instanceof PathRoute route
+                                ? Stream.of(route.device())
+                                : Stream.empty());
+    }
+
+    private ObservedPaths seen(IkeSa... standing) {
+        return new ObservedPaths(List.of(standing), List.of(), new TreeSet<>())
+                .adoptedBy(connector);
+    }
+
+    /** The connector's end of the edge's. */
+    private IkeSa tunnel(int seconds, boolean withTransit) {
+        var connection = connection(connector, 1);
+        var children =
+                Stream.<Selectors>of(
+                                new Selectors(
+                                        connection.localSelectors(), connection.remoteSelectors()),
+                                Objects.requireNonNull(connection.transit()))
+                        .limit(withTransit ? 2 : 1)
+                        .map(each -> new IkeSa.Child(1, each.local(), each.remote(), "", "", 1, 1))
+                        .toList();
+        return new IkeSa(
+                1,
+                connection.name(),
+                connection.remoteId(),
+                IkeSa.State.ESTABLISHED,
+                false,
+                Fabrics.underlay(0),
+                Fabrics.underlay(1),
+                4500,
+                Duration.ofSeconds(seconds),
+                children);
+    }
+
+    private static Connection connection(Plan plan, int peer) {
+        return Objects.requireNonNull(
+                Objects.requireNonNull(plan.peers().get(subject(peer))).connection());
+    }
+
+    private static Plan plan(int node, boolean workers) {
+        var shapes =
+                IntStream.rangeClosed(1, OTHER_CONNECTOR)
+                        .mapToObj(
+                                number -> new NodeShape(number, "site" + number, Attachment.NATED))
+                        .toList();
+        var records = Fabrics.withConnector(OTHER_CONNECTOR, Fabrics.of(shapes, Map.of()));
+        return Fabrics.plan(node, Fabrics.view(workers ? Fabrics.withWorkers(records) : records));
+    }
+}

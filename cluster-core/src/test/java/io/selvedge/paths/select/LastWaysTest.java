@@ -1,0 +1,222 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.paths.select;
+
+import io.selvedge.paths.IkeSa;
+import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.PathAction;
+import io.selvedge.paths.liveness.ProbeLog;
+
+import static io.selvedge.plan.Fabrics.subject;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Role;
+import io.selvedge.plan.Fabrics;
+import io.selvedge.plan.Fabrics.Attachment;
+import io.selvedge.plan.Fabrics.NodeShape;
+import io.selvedge.plan.HostNetwork;
+import io.selvedge.plan.IpsecResource.Connection;
+import io.selvedge.plan.PeerPlan;
+import io.selvedge.plan.Plan;
+import io.selvedge.plan.Uplink;
+import io.selvedge.plan.UplinkChoice;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * An edge that has lost its connectors, 0 and 4, or an uplink. Edge 2 is its peer, and edge 3
+ * relays.
+ */
+class LastWaysTest {
+    private static final Uplink WIFI = new Uplink("wlan0", IpAddress.parse("192.0.2.2"), null);
+    private static final Uplink LTE = new Uplink("wwan0", IpAddress.parse("100.64.0.2"), null);
+
+    private final ProbeLog probes = new ProbeLog();
+    private final PathLogic logic = new PathLogic(probes);
+    private Plan plan = plan(1);
+    private Duration age = EdgeRelays.YOUNG;
+    private long now;
+
+    @Test
+    void n5_aSilentTunnelMakesWayForTheEdgeThatRelays() {
+        assertThat(ended(play(List.of(2, 3), List.of(2, 3)))).isEmpty();
+        assertThat(ended(play(List.of(2, 3), List.of(3)))).containsOnly(peer(2).name());
+
+        assertThat(play(List.of(3), List.of(3)))
+                .extracting(PathAction::peer)
+                .doesNotContain(peer(2).name());
+        assertThat(play(List.of(0, 3), List.of(0, 3)))
+                .extracting(PathAction::peer)
+                .contains(peer(2).name());
+    }
+
+    @Test
+    void n5_whoIsNotProbedIsNotSilent() {
+        var _ = play(List.of(2, 3), List.of(2, 3));
+        for (int round = 0; round < 2 * ProbeLog.MISSES_UNTOLD; round++) {
+            now += 2_000;
+            probes.answered(peer(3).address(), now);
+            var steps =
+                    logic.step(plan, seen(Stream.of(standing(2, true), standing(3, true))), now);
+            assertThat(ended(steps.actions())).isEmpty();
+        }
+    }
+
+    @Test
+    void n5_itStaysWhileItIsYoungOrAConnectorAnswersOrNobodyDoes() {
+        assertThat(ended(play(List.of(0, 2, 3), List.of(0, 3)))).isEmpty();
+        now += ProbeLog.FRESH_MILLIS;
+        assertThat(ended(play(List.of(2, 3), List.of()))).isEmpty();
+        age = Duration.ZERO;
+        assertThat(ended(play(List.of(2, 3), List.of(3)))).isEmpty();
+    }
+
+    @Test
+    void n5_theEdgeRelaysUntilAConnectorIsHeard() {
+        var _ = play(List.of(0, 3), List.of(3));
+        assertThat(relay()).isEqualTo(peer(3).name());
+
+        var anew = association(0, IkeSa.State.CONNECTING, List.of());
+        var _ = logic.step(plan, seen(Stream.of(anew, standing(3, true))), now);
+        assertThat(relay()).as("the dead tunnel is begun anew").isEqualTo(peer(3).name());
+
+        var _ = play(List.of(0, 3), List.of(0, 3));
+        assertThat(relay()).isEqualTo(peer(0).name());
+    }
+
+    @Test
+    void o9_noTunnelStaysOnASpentUplinkWhoeverBeganIt() {
+        plan = plan(2);
+        var stands = seen(Stream.of(standing(0, true), standing(1, true)));
+        var moving =
+                new UplinkChoice(List.of(WIFI), List.of(WIFI, LTE), null, false, List.of())
+                        .of(plan, HostNetwork.UNKNOWN);
+        assertThat(ended(logic.step(moving, stands.adoptedBy(moving), 0).actions())).isEmpty();
+
+        plan =
+                new UplinkChoice(
+                                List.of(WIFI),
+                                List.of(WIFI, LTE),
+                                null,
+                                false,
+                                List.of(LTE.address()))
+                        .of(plan, HostNetwork.UNKNOWN);
+        var steps = logic.step(plan, stands.adoptedBy(plan), 1);
+        assertThat(ended(steps.actions())).containsOnly(peer(0).name(), peer(1).name());
+        assertThat(peer(1).connection())
+                .returns(false, Connection::initiator)
+                .returns(WIFI.address(), Connection::localAddress);
+        assertThat(steps.errands().uplinks()).containsOnly(WIFI.address());
+    }
+
+    /** Three seconds of probes. */
+    private List<PathAction> play(List<Integer> standing, List<Integer> answering) {
+        var actions = new ArrayList<PathAction>();
+        for (long end = now + 3_000; now < end; now += 100) {
+            for (int number : standing) {
+                if (answering.contains(number)) {
+                    probes.answered(peer(number).address(), now);
+                } else {
+                    probes.timedOut(peer(number).address());
+                }
+            }
+            actions.addAll(
+                    logic.step(
+                                    plan,
+                                    seen(
+                                            standing.stream()
+                                                    .map(each ->
+                                                            standing(
+                                                                    each,
+                                                                    answering.contains(each)))),
+                                    now)
+                            .actions());
+        }
+        return actions;
+    }
+
+    private static List<String> ended(List<PathAction> actions) {
+        return actions.stream()
+                .filter(PathAction.Terminate.class::isInstance)
+                .map(PathAction::peer)
+                .toList();
+    }
+
+    private String relay() {
+        return String.valueOf(Objects.requireNonNull(logic.path(peer(2).name())).course().relay());
+    }
+
+    private ObservedPaths seen(Stream<IkeSa> associations) {
+        var all = associations.toList();
+        Predicate<IkeSa> toConnector = each -> each.remoteId().equals(peer(0).name());
+        return new ObservedPaths(
+                        all.stream().filter(toConnector).toList(),
+                        all.stream().filter(toConnector.negate()).toList(),
+                        Collections.emptySortedSet())
+                .adoptedBy(plan);
+    }
+
+    private IkeSa standing(int number, boolean answers) {
+        var connection = Objects.requireNonNull(peer(number).connection());
+        var own =
+                new IkeSa.Child(
+                        number + 1,
+                        connection.localSelectors(),
+                        connection.remoteSelectors(),
+                        "",
+                        "",
+                        answers ? now + 1 : 1,
+                        now);
+        var wide =
+                Optional.ofNullable(connection.transit()).stream()
+                        .map(all ->
+                                new IkeSa.Child(
+                                        number + 11, all.local(), all.remote(), "", "", 0, 0));
+        return association(
+                number, IkeSa.State.ESTABLISHED, Stream.concat(Stream.of(own), wide).toList());
+    }
+
+    private IkeSa association(int number, IkeSa.State state, List<IkeSa.Child> children) {
+        var connection = Objects.requireNonNull(peer(number).connection());
+        return new IkeSa(
+                number + 1,
+                connection.name(),
+                connection.remoteId(),
+                state,
+                connection.initiator(),
+                LTE.address(),
+                Fabrics.underlay(number),
+                4500,
+                age,
+                children);
+    }
+
+    private PeerPlan peer(int number) {
+        return Objects.requireNonNull(plan.peers().get(subject(number)));
+    }
+
+    private static Plan plan(int node) {
+        var shapes =
+                IntStream.of(1, 2, 3, 4)
+                        .mapToObj(number ->
+                                new NodeShape(
+                                        number,
+                                        "site" + number,
+                                        number == 1 ? Attachment.NATED : Attachment.PUBLIC))
+                        .toList();
+        var records =
+                Fabrics.withConnector(4, Fabrics.of(shapes, Map.of("line", List.of(1, 2, 3))));
+        return Fabrics.plan(
+                node, Fabrics.view(Fabrics.withRoles(3, List.of(Role.EDGE, Role.RELAY), records)));
+    }
+}

@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.paths.select;
+
+import io.selvedge.paths.IkeSa;
+import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.PathAction;
+import io.selvedge.paths.PathDecision;
+import io.selvedge.paths.liveness.ProbeLog;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload;
+import io.selvedge.plan.Connectors;
+import io.selvedge.plan.PeerPlan;
+import io.selvedge.plan.Plan;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** The path logic of an edge over a daemon that does at once what connectors let it. */
+final class PlayedEdge {
+    static final long STEP = 80;
+
+    /** Until a probe counts as missed. */
+    private static final long TIMEOUT = 500;
+
+    private final PathLogic logic = new PathLogic(new ProbeLog());
+    private final Plan plan;
+    private final Map<String, IkeSa> standing = new TreeMap<>();
+    private final List<PathAction> done = new ArrayList<>();
+    private final Deque<Map.Entry<Long, IpAddress>> unanswered = new ArrayDeque<>();
+    private @Nullable PathDecision last;
+    private long numbers;
+
+    PlayedEdge(Plan plan) {
+        this.plan = plan;
+    }
+
+    /**
+     * One round of probes, and a look where the shell would take one.
+     *
+     * @param up whether a connector, by its name, takes part in exchanges
+     * @param answers whether it answers this probe
+     */
+    void step(long now, Predicate<String> up, Predicate<String> answers) {
+        boolean due = last == null || now % (12 * STEP) == 0;
+        while (!unanswered.isEmpty() && unanswered.getFirst().getKey() <= now) {
+            logic.missed(unanswered.removeFirst().getValue(), now);
+        }
+        for (var peer : plan.peers().values()) {
+            if (last == null || !last.watched().contains(peer.address())) {
+                continue;
+            }
+            if (answers.test(peer.name())) {
+                due |= logic.watched(peer.address(), now);
+            } else {
+                unanswered.add(Map.entry(now + TIMEOUT, peer.address()));
+            }
+        }
+        while (due) {
+            var before = Map.copyOf(standing);
+            last =
+                    logic.step(
+                            plan,
+                            new ObservedPaths(
+                                            List.copyOf(standing.values()),
+                                            List.of(),
+                                            new TreeSet<>())
+                                    .adoptedBy(plan),
+                            now);
+            last.actions().stream()
+                    .filter(action ->
+                            action instanceof PathAction.Terminate || up.test(action.peer()))
+                    .forEach(this::act);
+            due = !before.equals(standing);
+        }
+    }
+
+    /** One round of probes as pods' packets go. */
+    void probePods(long now, Predicate<String> forwards) {
+        plan.peers()
+                .values()
+                .forEach(peer -> logic.podsProbed(peer.address(), forwards.test(peer.name()), now));
+    }
+
+    private void act(PathAction action) {
+        done.add(action);
+        var peer =
+                plan.peers().values().stream()
+                        .filter(each -> each.name().equals(action.peer()))
+                        .findFirst()
+                        .orElseThrow();
+        var connection = Objects.requireNonNull(peer.connection());
+        var transit = Objects.requireNonNull(connection.transit());
+        switch (action) {
+            case PathAction.Terminate _ -> standing.remove(peer.name());
+            case PathAction.Initiate _ ->
+                    put(
+                            peer,
+                            ++numbers,
+                            List.of(
+                                    child(
+                                            connection.localSelectors(),
+                                            connection.remoteSelectors())));
+            case PathAction.Widen _, PathAction.Prefer _ -> {
+                var was = Objects.requireNonNull(standing.get(peer.name()));
+                put(
+                        peer,
+                        was.id(),
+                        List.of(
+                                was.children().getFirst(),
+                                child(transit.local(), transit.remote())));
+            }
+        }
+    }
+
+    private IkeSa.Child child(SortedSet<Cidr> local, SortedSet<Cidr> remote) {
+        return new IkeSa.Child(++numbers, local, remote, "", "", 0, 0);
+    }
+
+    private void put(PeerPlan peer, long id, List<IkeSa.Child> children) {
+        var connection = Objects.requireNonNull(peer.connection());
+        var at = connection.remoteAddresses().getFirst();
+        standing.put(
+                peer.name(),
+                new IkeSa(
+                        id,
+                        connection.name(),
+                        peer.name(),
+                        IkeSa.State.ESTABLISHED,
+                        true,
+                        at,
+                        at,
+                        4500,
+                        Duration.ZERO,
+                        children));
+    }
+
+    /** The connector whose child would take a packet. */
+    String takes() {
+        return standing.values().stream()
+                .filter(each -> each.children().size() == 2)
+                .max(Comparator.comparingLong(IkeSa::newestChild))
+                .map(IkeSa::remoteId)
+                .orElse("none");
+    }
+
+    String best() {
+        return Objects.requireNonNull(
+                        plan.peers()
+                                .get(
+                                        Connectors.preferred(plan.self(), plan.peers().keySet())
+                                                .getFirst()))
+                .name();
+    }
+
+    List<Payload> said() {
+        return Objects.requireNonNull(last).said();
+    }
+
+    /** What was done since this was last asked. */
+    List<PathAction> done() {
+        var all = List.copyOf(done);
+        done.clear();
+        return all;
+    }
+}
