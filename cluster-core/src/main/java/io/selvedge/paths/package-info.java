@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * Which path leads to each peer now, and what to do about it: initiate, leave a dead direct path,
- * end what is not planned, fold duplicates. A state machine: associations, probe answers and time
- * go in, actions come out. Knows no Akka, no clock, no I/O and no randomness; {@link
- * io.selvedge.paths.select.PathLogic} is the way in.
+ * Defines the values that path selection uses: observed IKE SAs, probe results, actions and the
+ * current path to each peer. The subpackages contain the logic, with {@link
+ * io.selvedge.paths.select.PathLogic} as the entry point. None of these packages uses Akka, a
+ * clock, I/O or randomness.
  */
 @NullMarked
 package io.selvedge.paths;

@@ -14,7 +14,7 @@ import io.selvedge.node.status.OperationLedger;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.UplinkState;
 import io.selvedge.paths.Health;
-import io.selvedge.paths.liveness.HealthProbeHistory;
+import io.selvedge.paths.HealthProbeHistory;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.plan.Connectors;

@@ -8,7 +8,7 @@ import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.services.ServiceController;
 import io.selvedge.node.status.OperationLedger;
 import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.paths.liveness.HealthProbeHistory;
+import io.selvedge.paths.HealthProbeHistory;
 import io.selvedge.plan.service.FlapDamping;
 import io.selvedge.plan.service.ServiceFacts;
 import java.util.HashMap;

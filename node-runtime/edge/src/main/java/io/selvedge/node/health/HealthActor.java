@@ -19,7 +19,7 @@ import io.selvedge.node.paths.IkeProber;
 import io.selvedge.node.paths.Prober;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.paths.Health;
-import io.selvedge.paths.liveness.HealthProbeHistory;
+import io.selvedge.paths.HealthProbeHistory;
 import io.selvedge.paths.IkeProbe;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerHealth.Fault;

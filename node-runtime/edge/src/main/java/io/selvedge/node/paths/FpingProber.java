@@ -5,7 +5,7 @@ package io.selvedge.node.paths;
 import io.selvedge.driver.ChildProcess;
 import io.selvedge.driver.Commands;
 import io.selvedge.model.IpAddress;
-import io.selvedge.paths.liveness.HealthProbeHistory;
+import io.selvedge.paths.HealthProbeHistory;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;

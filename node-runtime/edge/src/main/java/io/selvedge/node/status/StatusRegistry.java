@@ -7,7 +7,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Scope;
 import io.selvedge.paths.Health;
-import io.selvedge.paths.liveness.HealthProbeHistory;
+import io.selvedge.paths.HealthProbeHistory;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.plan.Plan;

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-package io.selvedge.paths.liveness;
-
-import io.selvedge.paths.Health;
+package io.selvedge.paths;
 
 import io.selvedge.model.IpAddress;
 import java.util.HashMap;
