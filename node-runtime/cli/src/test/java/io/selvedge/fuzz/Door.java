@@ -22,7 +22,7 @@ import io.selvedge.join.JoinRequest;
 import io.selvedge.manifests.ManifestReader;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Version;
-import io.selvedge.node.AnswerParsers;
+import io.selvedge.node.diagnostics.AnswerParsers;
 import io.selvedge.node.paths.PathParsers;
 import io.selvedge.node.renewal.RenewalParsers;
 import io.selvedge.node.testing.SmallFabric;

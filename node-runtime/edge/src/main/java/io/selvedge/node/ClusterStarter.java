@@ -2,6 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.node;
 
+import io.selvedge.node.cluster.ClusterJoinGate;
+import io.selvedge.node.cluster.ReachedPeers;
+import io.selvedge.node.diagnostics.ChangeLog;
+import io.selvedge.node.diagnostics.DiagnosticsService;
+
 import akka.actor.typed.ActorRef;
 import io.selvedge.driver.Commands;
 import io.selvedge.driver.ip.StalledConnections;

@@ -2,6 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.node;
 
+import io.selvedge.node.diagnostics.FlightRecordWriter;
+import io.selvedge.node.diagnostics.NodeStatus;
+import io.selvedge.node.install.DataFormat;
+import io.selvedge.node.install.FormerSysctls;
+
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.javadsl.Behaviors;

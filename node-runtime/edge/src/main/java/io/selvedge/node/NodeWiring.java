@@ -2,6 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.node;
 
+import io.selvedge.node.cluster.PeerRecoveryListener;
+import io.selvedge.node.status.ConfigFaults;
+
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import io.selvedge.driver.Commands;

@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.node;
 
+import io.selvedge.node.diagnostics.NodeStatus;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.ipsec.Esp;

@@ -12,7 +12,7 @@ import io.selvedge.enrollment.AuthorityFolder;
 import io.selvedge.enrollment.NodeEnrolment;
 import io.selvedge.enrollment.OfflineAuthority;
 import io.selvedge.kube.watch.IntentKind;
-import io.selvedge.node.Installation;
+import io.selvedge.node.install.Installation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

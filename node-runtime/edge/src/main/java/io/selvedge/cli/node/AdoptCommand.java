@@ -8,7 +8,7 @@ import io.selvedge.cli.support.ExitCode;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.fabedge.FabEdgeHost;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.node.Installation;
+import io.selvedge.node.install.Installation;
 import io.selvedge.node.settings.Identity;
 import java.io.IOException;
 import java.net.BindException;

@@ -4,7 +4,7 @@ package io.selvedge.cli.node;
 
 import io.selvedge.cli.support.CommandSummary;
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.node.Installation;
+import io.selvedge.node.install.Installation;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.plan.HostConfig;

@@ -9,7 +9,7 @@ import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.Commands;
 import io.selvedge.driver.ipsec.CharonSettings;
 import io.selvedge.file.BoundedFile;
-import io.selvedge.node.FlightRecordWriter;
+import io.selvedge.node.diagnostics.FlightRecordWriter;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.socket.LineClient;
 import java.io.ByteArrayOutputStream;

@@ -5,7 +5,7 @@ package io.selvedge.cli.node;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandSummary;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.node.Installation;
+import io.selvedge.node.install.Installation;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
 import java.nio.file.Files;

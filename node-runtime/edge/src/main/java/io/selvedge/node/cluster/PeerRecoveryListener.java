@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.cluster;
+
+import io.selvedge.model.Subject;
+import io.selvedge.node.core.NodeInput;
+import io.selvedge.paths.Health;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/** Hears what probes find, and tells of peers to which packets pass again. Owned by one thread. */
+public final class PeerRecoveryListener implements Consumer<NodeInput> {
+    private final Consumer<Set<Subject>> listener;
+    private final Set<Subject> away = new HashSet<>();
+
+    public PeerRecoveryListener(Consumer<Set<Subject>> listener) {
+        this.listener = listener;
+    }
+
+    @Override
+    public void accept(NodeInput input) {
+        if (input instanceof NodeInput.Probed(var peers)) {
+            var back = new HashSet<Subject>();
+            away.retainAll(peers.keySet());
+            peers.forEach((peer, probed) -> {
+                if (probed.health() == Health.DEAD) {
+                    away.add(peer);
+                } else if (probed.health() != Health.UNKNOWN && away.remove(peer)) {
+                    back.add(peer);
+                }
+            });
+            if (!back.isEmpty()) {
+                listener.accept(back);
+            }
+        }
+    }
+}

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.cluster;
+
+import io.selvedge.membership.ReachableNodes;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.paths.Health;
+import io.selvedge.paths.PeerHealth;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Whom the fabric plane reaches, by what its actors have left on the board. */
+public record ReachedPeers(StatusRegistry board) implements ReachableNodes {
+    @Override
+    public boolean cloud() {
+        return board.fabric().cloudHeard();
+    }
+
+    @Override
+    public List<IpAddress> edges() {
+        var decided = board.decided();
+        if (decided == null) {
+            return List.of();
+        }
+        var tunnels = board.tunnels().health();
+        return decided.view().grants().values().stream()
+                .map(grant -> grant.payload())
+                .filter(grant -> !grant.hasAuthority() && answers(tunnels.get(grant.name())))
+                .map(NodeGrant::fabricAddress)
+                .toList();
+    }
+
+    private static boolean answers(@Nullable PeerHealth peer) {
+        return peer != null
+                && (peer.health() == Health.CARRIES || peer.health() == Health.DEGRADED);
+    }
+}

@@ -1,0 +1,368 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.diagnostics;
+
+import io.selvedge.explain.GrantDigest;
+import io.selvedge.model.Subject;
+import io.selvedge.node.diagnostics.ChangeLog.Change;
+import io.selvedge.node.status.ApplyHistory.Arrival;
+import io.selvedge.node.status.HistogramSnapshot;
+import io.selvedge.replication.trust.View;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Who carries what was wanted, and how long that took, from what nodes told: by {@code
+ * convergence.schema.json}. A node that carries what was wanted later carries the former, too; one
+ * that tells nothing is never counted as carrying.
+ */
+final class ConvergenceReport {
+    private static final double SECOND = 1e9;
+
+    private final View view;
+    private final List<Change> changes;
+    private final List<SortedSet<Subject>> concerned;
+    private final List<Asked> nodes;
+    private final Moment now;
+
+    /** What a node told. */
+    record Asked(Subject node, String site, NodeCheckResult checked, ApplyTimes landed) {}
+
+    /**
+     * When they were asked.
+     *
+     * @param nanos the same by the clock that never jumps
+     * @param seen when nodes last answered anything, by name
+     */
+    record Moment(Instant time, long nanos, Map<String, Instant> seen) {
+        Instant at(long then) {
+            return time.minusNanos(nanos - then);
+        }
+    }
+
+    /** How far a node is with a change. */
+    private enum State {
+        CARRIES,
+        /** Its machine does, and not all of its tunnels carry with it. */
+        HELD,
+        BEHIND,
+        UNKNOWN
+    }
+
+    /**
+     * How a node fares with a change.
+     *
+     * @param change its index; -1 for what is believed now, where no change is known
+     * @param arrival what came with it; null when that is not known
+     */
+    private record Progress(Asked of, int change, State state, @Nullable Arrival arrival) {}
+
+    /**
+     * Judges.
+     *
+     * @param view what is believed now
+     * @param changes the latest at the end
+     */
+    ConvergenceReport(View view, List<Change> changes, List<Asked> nodes, Moment now) {
+        this.view = view;
+        this.changes = List.copyOf(changes);
+        this.concerned = changes.stream().map(ConvergenceReport::concerned).toList();
+        this.nodes =
+                nodes.stream().sorted(Comparator.comparing(each -> each.checked().node())).toList();
+        this.now = now;
+    }
+
+    private static SortedSet<Subject> concerned(Change change) {
+        var before = change.before();
+        return before == null
+                ? new TreeSet<>(change.after().grants().keySet())
+                : GrantDigest.concerned(before, change.after());
+    }
+
+    /** All changes that nodes counted, by site, and the nodes that do not carry the latest. */
+    Map<String, @Nullable Object> ofAll() {
+        var sites = new TreeMap<String, Site>();
+        var latest = new ArrayList<Progress>();
+        var behind = new ArrayList<Progress>();
+        for (var node : nodes) {
+            var progress = progress(node, newest(node.node()));
+            var landed = node.landed();
+            sites.merge(
+                    node.site(),
+                    Site.of(progress.state(), landed.toKernel(), landed.toCarries()),
+                    Site::with);
+            if (progress.change() == changes.size() - 1) {
+                latest.add(progress);
+            }
+            if (progress.state() != State.CARRIES) {
+                behind.add(progress);
+            }
+        }
+        return body(changes.size() - 1, latest, sites, behind);
+    }
+
+    /** One change by its index: all nodes that it concerned. */
+    Map<String, @Nullable Object> of(int index) {
+        var sites = new TreeMap<String, Site>();
+        var all = new ArrayList<Progress>();
+        for (var node : nodes) {
+            if (concerned.get(index).contains(node.node())) {
+                var progress = progress(node, index);
+                all.add(progress);
+                sites.merge(
+                        node.site(),
+                        Site.of(
+                                progress.state(),
+                                once(toKernel(progress)),
+                                once(toCarries(progress))),
+                        Site::with);
+            }
+        }
+        return body(index, all, sites, all);
+    }
+
+    private static HistogramSnapshot once(@Nullable Double seconds) {
+        return seconds == null
+                ? HistogramSnapshot.NOTHING
+                : HistogramSnapshot.NOTHING.with(seconds);
+    }
+
+    /** The latest change that concerned a node; -1 for none that is known. */
+    private int newest(Subject node) {
+        int index = changes.size() - 1;
+        while (index >= 0 && !concerned.get(index).contains(node)) {
+            index--;
+        }
+        return index;
+    }
+
+    private Progress progress(Asked asked, int change) {
+        var checked = asked.checked();
+        if (checked.problem() != null) {
+            return new Progress(asked, change, State.UNKNOWN, null);
+        }
+        var wanted = wanted(asked.node(), change);
+        var arrivals = asked.landed().arrivals();
+        var came =
+                arrivals.stream()
+                        .filter(each -> wanted.contains(each.told()) && isSince(each, change))
+                        .toList();
+        var first = came.isEmpty() ? null : came.getFirst();
+        for (var each : came) {
+            if (each.carriedAt() != null) {
+                return new Progress(asked, change, State.CARRIES, each);
+            }
+        }
+        boolean holds =
+                checked.current()
+                        && (arrivals.isEmpty()
+                                || arrivals.getLast()
+                                        .told()
+                                        .equals(GrantDigest.told(view, asked.node())));
+        var state =
+                holds && checked.health().equals("carries")
+                        ? State.CARRIES
+                        : holds || first != null ? State.HELD : State.BEHIND;
+        return new Progress(asked, change, state, first);
+    }
+
+    /** What the node is told once it has heard of the change, or of a later one. */
+    private Set<String> wanted(Subject node, int change) {
+        var wanted = new HashSet<>(Set.of(GrantDigest.told(view, node)));
+        for (int later = Math.max(change, 0); later < changes.size(); later++) {
+            if (concerned.get(later).contains(node)) {
+                wanted.add(GrantDigest.told(changes.get(later).after(), node));
+            }
+        }
+        return wanted;
+    }
+
+    /** The same may have been wanted before. */
+    private boolean isSince(Arrival arrival, int change) {
+        return !isTimed(change) || arrival.heldAt() - changes.get(change).at() >= 0;
+    }
+
+    private boolean isTimed(int change) {
+        return change >= 0 && changes.get(change).before() != null;
+    }
+
+    private @Nullable Double toKernel(Progress progress) {
+        var arrival = progress.arrival();
+        return arrival == null ? null : seconds(progress, arrival.heldAt());
+    }
+
+    private @Nullable Double toCarries(Progress progress) {
+        var arrival = progress.arrival();
+        return arrival == null ? null : seconds(progress, arrival.carriedAt());
+    }
+
+    private @Nullable Double seconds(Progress progress, @Nullable Long at) {
+        var arrival = progress.arrival();
+        return at != null && arrival != null && arrival.fresh() && isTimed(progress.change())
+                ? (Double) ((at - changes.get(progress.change()).at()) / SECOND)
+                : null;
+    }
+
+    private Map<String, @Nullable Object> body(
+            int change,
+            Collection<Progress> concerned,
+            Map<String, Site> sites,
+            Collection<Progress> listed) {
+        var body = new LinkedHashMap<String, @Nullable Object>();
+        body.put("change", change < 0 ? null : fields(change, concerned));
+        body.put(
+                "sites",
+                sites.entrySet().stream()
+                        .map(each -> each.getValue().fields(each.getKey()))
+                        .toList());
+        body.put("nodes", listed.stream().map(this::fields).toList());
+        return body;
+    }
+
+    private Map<String, @Nullable Object> fields(int change, Collection<Progress> concerned) {
+        var fields = new LinkedHashMap<String, @Nullable Object>();
+        fields.put("id", changes.get(change).id());
+        fields.put("at", isTimed(change) ? time(changes.get(change).at()) : null);
+        fields.put("nodes", concerned.size());
+        fields.put(
+                "carrying",
+                concerned.stream().filter(each -> each.state() == State.CARRIES).count());
+        return fields;
+    }
+
+    private Map<String, @Nullable Object> fields(Progress progress) {
+        var node = progress.of();
+        int carried = carried(node);
+        var fields = new LinkedHashMap<String, @Nullable Object>();
+        fields.put("node", node.checked().node());
+        fields.put("site", node.site());
+        fields.put("state", progress.state().name().toLowerCase(Locale.ROOT));
+        fields.put("wants", id(newest(node.node())));
+        fields.put("carries", id(carried));
+        fields.put("since", since(progress, carried));
+        fields.put("toKernelSeconds", toKernel(progress));
+        fields.put("toCarriesSeconds", toCarries(progress));
+        fields.put("why", why(progress));
+        return fields;
+    }
+
+    /** The latest change that a node is known to carry; -1 when it is none of these. */
+    private int carried(Asked node) {
+        var told =
+                node.landed().arrivals().reversed().stream()
+                        .filter(each -> each.carriedAt() != null)
+                        .map(Arrival::told)
+                        .findFirst()
+                        .orElse("");
+        int index = told.isEmpty() ? -1 : changes.size() - 1;
+        while (index >= 0
+                && !told.equals(GrantDigest.told(changes.get(index).after(), node.node()))) {
+            index--;
+        }
+        return index;
+    }
+
+    private @Nullable String id(int change) {
+        return change < 0 ? null : changes.get(change).id();
+    }
+
+    private @Nullable String since(Progress progress, int carried) {
+        var node = progress.of();
+        var arrival = progress.arrival();
+        return switch (progress.state()) {
+            case CARRIES ->
+                    arrival == null || arrival.carriedAt() == null
+                            ? null
+                            : time(arrival.carriedAt());
+            case HELD -> arrival == null ? null : time(arrival.heldAt());
+            case BEHIND -> {
+                int missed = carried + 1;
+                while (missed < changes.size() && !concerned.get(missed).contains(node.node())) {
+                    missed++;
+                }
+                yield missed < changes.size() && isTimed(missed)
+                        ? time(changes.get(missed).at())
+                        : null;
+            }
+            case UNKNOWN -> {
+                var seen = now.seen().get(node.checked().node());
+                yield seen == null ? null : seen.toString();
+            }
+        };
+    }
+
+    private static @Nullable String why(Progress progress) {
+        var checked = progress.of().checked();
+        return switch (progress.state()) {
+            case CARRIES -> null;
+            case UNKNOWN -> checked.problem();
+            case HELD, BEHIND ->
+                    !checked.wrong().isEmpty()
+                            ? checked.wrong().getFirst()
+                            : progress.state() == State.HELD
+                                    ? "its tunnels are yet to be seen to carry"
+                                    : "it has yet to hear of it, or to do it";
+        };
+    }
+
+    private String time(long at) {
+        return now.at(at).toString();
+    }
+
+    /** The nodes of one site. */
+    private record Site(
+            long nodes,
+            long carrying,
+            long silent,
+            HistogramSnapshot toKernel,
+            HistogramSnapshot toCarries) {
+        static Site of(State state, HistogramSnapshot toKernel, HistogramSnapshot toCarries) {
+            return new Site(
+                    1,
+                    state == State.CARRIES ? 1 : 0,
+                    state == State.UNKNOWN ? 1 : 0,
+                    toKernel,
+                    toCarries);
+        }
+
+        Site with(Site other) {
+            return new Site(
+                    nodes + other.nodes,
+                    carrying + other.carrying,
+                    silent + other.silent,
+                    toKernel.with(other.toKernel),
+                    toCarries.with(other.toCarries));
+        }
+
+        Map<String, Object> fields(String site) {
+            var fields = new LinkedHashMap<String, Object>();
+            fields.put("site", site);
+            fields.put("nodes", nodes);
+            fields.put("carrying", carrying);
+            fields.put("silent", silent);
+            fields.put("toKernel", fields(toKernel));
+            fields.put("toCarries", fields(toCarries));
+            return fields;
+        }
+
+        private static Map<String, @Nullable Object> fields(HistogramSnapshot spread) {
+            var fields = new LinkedHashMap<String, @Nullable Object>();
+            fields.put("changes", spread.count());
+            fields.put("p50Seconds", spread.percentile(50));
+            fields.put("p99Seconds", spread.percentile(99));
+            return fields;
+        }
+    }
+}

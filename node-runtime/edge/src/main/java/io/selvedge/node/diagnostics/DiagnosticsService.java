@@ -1,0 +1,322 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.diagnostics;
+
+import static io.selvedge.node.diagnostics.PairDiagnostics.WAY;
+
+import com.fasterxml.jackson.jr.ob.JSON;
+import io.selvedge.explain.Explainer;
+import io.selvedge.explain.GrantDigest;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.Role;
+import io.selvedge.model.Subject;
+import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.StatusRegistry.Decided;
+import io.selvedge.paths.PeerPath;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers what takes the knowledge of several nodes: each is asked for what it alone knows. Answers
+ * are {@code {"status": .., "body": ..}}, with HTTP's codes. Thread-safe; whoever asks waits some
+ * seconds at most.
+ */
+public final class DiagnosticsService {
+
+    private static final String CHECK = "check";
+    private static final String LANDED = "landed";
+
+    static final String ECHO = "echo";
+
+    private final StatusRegistry board;
+    private final RemoteNodeClient others;
+    private final Pings pings;
+    private final ChangeLog changes;
+    private final PairDiagnostics pairs;
+    private final Supplier<List<String>> problems;
+    private final NodeQueryRouter viewpoints;
+
+    /**
+     * @param absent as {@link NodeAuthority#absent}
+     * @param problems as {@link NodeAuthority#problems}
+     */
+    public DiagnosticsService(
+            StatusRegistry board,
+            ChangeLog changes,
+            Others others,
+            Pods pods,
+            Function<String, Optional<String>> absent,
+            Supplier<List<String>> problems) {
+        this.problems = problems;
+        var meant = new NodeNameResolver(absent);
+        this.board = board;
+        this.changes = changes;
+        this.others = new RemoteNodeClient(board, others);
+        this.viewpoints = new NodeQueryRouter(board, this.others, meant);
+        this.pings = new Pings(this.others, pods, meant);
+        this.pairs = new PairDiagnostics(board, this.others, pings, meant);
+    }
+
+    /** The way to other nodes: what they {@link #tell}. */
+    @FunctionalInterface
+    interface Others {
+        /**
+         * Asks one.
+         *
+         * @param node its fabric address
+         * @return fails when there is no answer in time, with an {@link IllegalStateException} when
+         *     nobody could be asked
+         */
+        CompletionStage<String> ask(IpAddress node, String question, Duration patience);
+    }
+
+    /** Sends echo requests as {@link io.selvedge.driver.ip.PodEcho} does. */
+    @FunctionalInterface
+    public interface Pods {
+        List<Double> echo(@Nullable IpAddress source, IpAddress to, int count) throws IOException;
+    }
+
+    /** There is no answer, for this reason. */
+    static final class Problem extends RuntimeException {
+        private static final long serialVersionUID = 1;
+        private final int status;
+
+        Problem(int status, String says) {
+            super(says);
+            this.status = status;
+        }
+    }
+
+    /** Answers a question and its parameters; null when it is none of these. */
+    public @Nullable String answer(List<String> words) {
+        try {
+            var body =
+                    switch (shape(words)) {
+                        case "explain 2", "explain 3" ->
+                                pairs.explain(
+                                        decided(), words.get(1), words.get(2), glance(words, 3));
+                        case "checks 0", "checks 1" -> checks(decided(), glance(words, 1));
+                        case "convergence 0" -> convergence(decided(), null);
+                        case "convergence 1" -> convergence(decided(), words.get(1));
+                        case "service 1" -> viewpoints.service(decided(), words.get(1), null);
+                        case "service 2" ->
+                                viewpoints.service(decided(), words.get(1), words.get(2));
+                        case "resolve 2" ->
+                                viewpoints.resolve(decided(), words.get(1), words.get(2), null);
+                        case "resolve 3" ->
+                                viewpoints.resolve(
+                                        decided(), words.get(1), words.get(2), words.get(3));
+                        case "queries 1" ->
+                                new DnsDiagnostics(board, decided().view()).queries(words.get(1));
+                        case "ping 3" ->
+                                pings.ping(decided(), words.get(1), words.get(2), words.get(3));
+                        default -> null;
+                    };
+            return body == null ? null : answer(200, body);
+        } catch (Problem problem) {
+            return answer(problem.status, Map.of("problem", String.valueOf(problem.getMessage())));
+        }
+    }
+
+    /**
+     * What this node tells another that asks with {@link Others}; empty for whom it does not
+     * concern. May wait for echoes.
+     */
+    public String tell(IpAddress asker, String question) {
+        var decided = board.decided();
+        var who = decided == null ? null : decided.view().nodeAt(asker);
+        if (decided == null || who == null) {
+            return "";
+        }
+        if (question.equals(FlightRecordWriter.QUESTION)) {
+            return FlightRecordWriter.answer(board.flights().of(name(decided, who)));
+        }
+        var words = List.of(question.split(" ", -1));
+        boolean cloud = isCloud(decided, who);
+        var self = decided.plan().self();
+        if (!cloud && !question.equals(WAY + " " + who)) {
+            return "";
+        }
+        return switch (shape(words)) {
+            case WAY + " 1" ->
+                    words.get(1).equals(self.toString())
+                            ? ""
+                            : json(pairs.own(decided, words.get(1)).fields());
+            case CHECK + " 1" ->
+                    json(
+                            NodeCheckResult.own(name(decided, self), board, decided, words.get(1))
+                                    .fields());
+            case LANDED + " 0" -> json(ApplyTimes.own(board).fields(System.nanoTime()));
+            case NodeQueryRouter.SERVICE + " 1" ->
+                    json(ServiceDiagnostics.own(board, decided.view(), words.get(1)));
+            case NodeQueryRouter.RESOLVE + " 2" ->
+                    json(viewpoints.resolved(decided, words.get(1), words.get(2)));
+            case ECHO + " 2" -> json(pings.echo(decided, words.get(1), words.get(2)));
+            default -> "";
+        };
+    }
+
+    /** What a peer has recorded of its tunnel with this node; fails while it cannot be asked. */
+    public CompletionStage<String> flight(String peer) {
+        var decided = board.decided();
+        var path = board.paths().peers().get(peer);
+        var node = decided == null ? null : Explainer.find(decided.view(), peer);
+        return decided == null || node == null || path == null || path.state() != PeerPath.State.UP
+                ? CompletableFuture.failedStage(
+                        new IllegalStateException("no way leads to " + peer))
+                : others.way()
+                        .ask(
+                                grant(decided, node).fabricAddress(),
+                                FlightRecordWriter.QUESTION,
+                                Duration.ofSeconds(4));
+    }
+
+    private static QueryDeadline glance(List<String> words, int at) {
+        return at < words.size() ? QueryDeadline.within(words.get(at)) : QueryDeadline.patient();
+    }
+
+    /** A question's first word, and how many parameters follow. */
+    private static String shape(List<String> words) {
+        return words.getFirst() + " " + (words.size() - 1);
+    }
+
+    /** By {@code checks.schema.json}. */
+    private Map<String, @Nullable Object> checks(Decided decided, QueryDeadline glance) {
+        var body = new LinkedHashMap<String, @Nullable Object>();
+        body.put(
+                "nodes",
+                others.each(decided, glance, node -> check(decided, node)).stream()
+                        .sorted(Comparator.comparing(NodeCheckResult::node))
+                        .map(NodeCheckResult::fields)
+                        .toList());
+        var view = decided.view();
+        var communities = new LinkedHashMap<String, List<String>>();
+        for (var community : view.communities().keySet()) {
+            communities.put(
+                    community,
+                    view.members(community).stream().map(node -> name(decided, node)).toList());
+        }
+        body.put("communities", communities);
+        body.put("problems", problems.get());
+        body.put("awaited", glance.awaited());
+        return body;
+    }
+
+    /** By {@code convergence.schema.json}; of all changes unless one is named. */
+    private Map<String, @Nullable Object> convergence(Decided decided, @Nullable String change) {
+        if (change != null) {
+            index(changes.changes(), change);
+        }
+        var nodes =
+                others.each(
+                        decided,
+                        QueryDeadline.patient(),
+                        node ->
+                                check(decided, node)
+                                        .thenCombine(
+                                                landed(decided, node),
+                                                (checked, landed) ->
+                                                        new ConvergenceReport.Asked(
+                                                                node,
+                                                                grant(decided, node).site(),
+                                                                checked,
+                                                                landed)));
+        long nanos = System.nanoTime();
+        var time = Instant.now();
+        var seen = board.tunnels().provenAt(time, nanos / 1_000_000);
+        var known = changes.changes();
+        var uptake =
+                new ConvergenceReport(
+                        decided().view(),
+                        known,
+                        nodes,
+                        new ConvergenceReport.Moment(time, nanos, seen));
+        return change == null ? uptake.ofAll() : uptake.of(index(known, change));
+    }
+
+    private static int index(List<ChangeLog.Change> known, String change) {
+        int index = ChangeLog.find(known, change);
+        if (index < 0) {
+            throw new Problem(404, ChangeLog.without(known, change));
+        }
+        return index;
+    }
+
+    private CompletionStage<ApplyTimes> landed(Decided decided, Subject node) {
+        return node.equals(decided.plan().self())
+                ? CompletableFuture.completedStage(ApplyTimes.own(board))
+                : others.ask(
+                        decided,
+                        node,
+                        LANDED,
+                        told -> ApplyTimes.of(told, System.nanoTime()),
+                        _ -> ApplyTimes.UNTOLD);
+    }
+
+    private CompletionStage<NodeCheckResult> check(Decided decided, Subject node) {
+        var name = name(decided, node);
+        var revision = GrantDigest.of(decided.view(), node);
+        return node.equals(decided.plan().self())
+                ? CompletableFuture.completedStage(
+                        NodeCheckResult.own(name, board, decided, revision))
+                : others.ask(
+                        decided,
+                        node,
+                        CHECK + " " + revision,
+                        told -> NodeCheckResult.of(name, told),
+                        why -> NodeCheckResult.silent(name, name + " " + why));
+    }
+
+    private Decided decided() {
+        var decided = board.decided();
+        if (decided == null || decided.view().grant(decided.plan().self()) == null) {
+            var ended = board.faults().standing().get(StatusRegistry.GRANT);
+            throw new Problem(
+                    503,
+                    ended == null ? "nothing is known of the fabric yet: ask again soon" : ended);
+        }
+        return decided;
+    }
+
+    static boolean isCloud(Decided decided, Subject node) {
+        var grant = decided.view().grant(node);
+        return grant != null && grant.payload().roles().contains(Role.CLOUD);
+    }
+
+    static String name(Decided decided, Subject node) {
+        return grant(decided, node).name();
+    }
+
+    static NodeGrant grant(Decided decided, Subject node) {
+        return Objects.requireNonNull(decided.view().grant(node)).payload();
+    }
+
+    private static String answer(int status, Map<String, ? extends @Nullable Object> body) {
+        var answer = new LinkedHashMap<String, Object>();
+        answer.put("status", status);
+        answer.put("body", body);
+        return json(answer);
+    }
+
+    private static String json(Map<String, ? extends @Nullable Object> fields) {
+        try {
+            return JSON.std.with(JSON.Feature.WRITE_NULL_PROPERTIES).asString(fields);
+        } catch (IOException impossible) {
+            throw new UncheckedIOException(impossible);
+        }
+    }
+}

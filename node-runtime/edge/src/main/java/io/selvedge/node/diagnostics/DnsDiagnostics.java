@@ -1,0 +1,227 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.diagnostics;
+
+import io.selvedge.dns.message.DnsType;
+import io.selvedge.dns.message.DomainName;
+import io.selvedge.dns.message.Question;
+import io.selvedge.dns.message.ResourceRecord;
+import io.selvedge.dns.resolve.Origin;
+import io.selvedge.dns.resolve.QueryLog;
+import io.selvedge.dns.resolve.Resolution;
+import io.selvedge.dns.server.NameServers;
+import io.selvedge.dns.zone.ZoneSettings;
+import io.selvedge.explain.Explainer;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.node.dns.DnsController;
+import io.selvedge.node.status.DnsServerState;
+import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.plan.service.DnsEndpoint;
+import io.selvedge.plan.service.EndpointSelector;
+import io.selvedge.replication.trust.View;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a node tells of its names: by {@code resolve.schema.json} and {@code queries.schema.json}.
+ */
+record DnsDiagnostics(StatusRegistry board, View view) {
+    /** An answer has to fit. */
+    private static final int SHOWN_MAX = 60;
+
+    private static final long PATIENCE_SECONDS = 5;
+
+    /** Below so many dots, a pod tries its search path first. */
+    private static final int NDOTS = 5;
+
+    /**
+     * Takes a name as a pod of the namespace {@code default} would, and an address for its PTR
+     * record.
+     */
+    Map<String, @Nullable Object> resolve(String name, String type) {
+        var served = served();
+        var resolution = await(served.server().explain(tried(name, type, served.domain())));
+        var records = resolution.sections().answers();
+        var endpoints = resolution.endpoints();
+        var fields = new LinkedHashMap<String, @Nullable Object>();
+        fields.put("name", resolution.question().name().toString());
+        fields.put("type", DnsType.name(resolution.question().type()));
+        fields.put("rcode", resolution.sections().rcode().name());
+        fields.put("origin", resolution.origin().toString());
+        fields.put("rule", resolution.rule());
+        fields.put(
+                "records", records.stream().limit(SHOWN_MAX).map(DnsDiagnostics::record).toList());
+        fields.put("endpoints", endpoints.stream().limit(SHOWN_MAX).map(this::endpoint).toList());
+        fields.put("more", Math.max(0, Math.max(records.size(), endpoints.size()) - SHOWN_MAX));
+        fields.put("notes", notes(resolution));
+        return fields;
+    }
+
+    /** The same fields of what another node says. */
+    static Map<String, @Nullable Object> of(UntrustedReply told) {
+        if (!told.text("problem").isEmpty()) {
+            return Map.of("problem", "says: " + told.text("problem"));
+        }
+        var fields =
+                new LinkedHashMap<String, @Nullable Object>(
+                        told.textsOf("name", "type", "rcode", "origin", "rule"));
+        fields.put(
+                "records",
+                told.objects("records").stream()
+                        .map(each -> {
+                            var said = each.textsOf("name", "type", "value");
+                            said.put("ttl", each.number("ttl"));
+                            return said;
+                        })
+                        .toList());
+        fields.put(
+                "endpoints",
+                told.objects("endpoints").stream()
+                        .map(each -> each.textsOf("pod", "node", "address", "verdict", "why"))
+                        .toList());
+        fields.put("more", told.number("more"));
+        fields.put("notes", told.texts("notes"));
+        return fields;
+    }
+
+    /** From a number on. */
+    Map<String, @Nullable Object> queries(String from) {
+        if (!from.matches("[0-9]{1,18}")) {
+            throw new DiagnosticsService.Problem(
+                    400, "'%s' is not the number of a query".formatted(from));
+        }
+        var entries = await(served().server().log(Long.parseLong(from)));
+        return Map.of("queries", entries.stream().map(DnsDiagnostics::query).toList());
+    }
+
+    private static Map<String, Object> query(QueryLog.Entry entry) {
+        var question = entry.question();
+        var fields = new LinkedHashMap<String, Object>();
+        fields.put("number", entry.number());
+        fields.put("client", entry.client().toString());
+        fields.put("protocol", entry.tcp() ? "TCP" : "UDP");
+        fields.put("name", question == null ? "" : question.name().toString());
+        fields.put("type", question == null ? "" : DnsType.name(question.type()));
+        fields.put("rcode", entry.rcode().name());
+        fields.put("origin", entry.origin().toString());
+        return fields;
+    }
+
+    static List<Question> tried(String text, String type, DomainName domain) {
+        try {
+            var address = Explainer.address(text);
+            if (address != null) {
+                return List.of(new Question(DomainName.reverse(address), DnsType.PTR));
+            }
+            var name = DomainName.parse(text);
+            boolean whole =
+                    text.endsWith(".")
+                            || name.labels().size() > NDOTS
+                            || name.isIn(domain)
+                            || name.isIn(ZoneSettings.GLOBAL);
+            var searched =
+                    whole
+                            ? Stream.<List<String>>of()
+                            : Stream.of(
+                                    List.of("default", "svc"), List.of("svc"), List.<String>of());
+            int number = DnsType.parse(type);
+            return Stream.concat(
+                            searched.map(path ->
+                                            domain.below(
+                                                    Stream.concat(
+                                                                    name.labels().stream(),
+                                                                    path.stream())
+                                                            .toList()))
+                                    .filter(Objects::nonNull),
+                            Stream.of(name))
+                    .map(each -> new Question(each, number))
+                    .toList();
+        } catch (IllegalArgumentException wrong) {
+            throw new DiagnosticsService.Problem(400, String.valueOf(wrong.getMessage()));
+        }
+    }
+
+    private static Map<String, Object> record(ResourceRecord record) {
+        var fields = new LinkedHashMap<String, Object>();
+        fields.put("name", record.name().toString());
+        fields.put("type", DnsType.name(record.type()));
+        fields.put("value", record.value());
+        fields.put("ttl", record.ttl());
+        return fields;
+    }
+
+    private Map<String, Object> endpoint(DnsEndpoint listed) {
+        var pod = listed.candidate().pod();
+        var grant = pod.node() == null ? null : view.grant(pod.node());
+        var fields = new LinkedHashMap<String, Object>();
+        fields.put("pod", pod.name());
+        fields.put("node", grant == null ? "" : grant.payload().name());
+        fields.put("address", listed.candidate().address().toString());
+        fields.put(
+                "verdict",
+                listed.verdict() == EndpointSelector.Verdict.CHOSEN
+                        ? "listed"
+                        : listed.isNamed() ? "last" : "left-out");
+        fields.put("why", why(listed));
+        return fields;
+    }
+
+    private static String why(DnsEndpoint listed) {
+        if (listed.verdict() != EndpointSelector.Verdict.CHOSEN) {
+            return ServiceDiagnostics.against(listed.verdict(), listed.candidate());
+        }
+        var ready =
+                listed.candidate().claim() == null
+                        ? "ready"
+                        : "ready by its node's word, which the API does not know yet";
+        return listed.nearness() == ServiceSpec.Nearness.ALL
+                ? ready
+                : ready + "; of this " + listed.nearness();
+    }
+
+    private List<String> notes(Resolution resolution) {
+        var notes = new ArrayList<String>();
+        resolution
+                .upstreams()
+                .forEach((upstream, state) ->
+                        notes.add("upstream %s: %s".formatted(NameServers.text(upstream), state)));
+        if (resolution.origin() != Origin.ZONE && resolution.upstreams().isEmpty()) {
+            notes.add("there is no upstream: see selvedge.node.dns.resolv-conf");
+        }
+        Stream.of(board.faults(), board.notes())
+                .map(said -> said.standing().get(DnsController.PART))
+                .filter(Objects::nonNull)
+                .forEach(notes::add);
+        return notes;
+    }
+
+    private DnsServerState.Served served() {
+        return switch (board.naming()) {
+            case DnsServerState.Served served -> served;
+            case DnsServerState.Starting _ ->
+                    throw new DiagnosticsService.Problem(
+                            503, "its name server has yet to start: ask again soon");
+            case DnsServerState.Off _ ->
+                    throw new DiagnosticsService.Problem(
+                            404,
+                            "it has no name server: selvedge.node.dns is off, or its pods are another CNI's");
+        };
+    }
+
+    private static <T> T await(CompletableFuture<T> answer) {
+        try {
+            return answer.orTimeout(PATIENCE_SECONDS, TimeUnit.SECONDS).join();
+        } catch (CompletionException silent) {
+            throw new DiagnosticsService.Problem(
+                    503, "its name server does not answer: " + silent.getCause());
+        }
+    }
+}

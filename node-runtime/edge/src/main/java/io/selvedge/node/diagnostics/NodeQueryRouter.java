@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.diagnostics;
+
+import io.selvedge.dns.message.DomainName;
+import io.selvedge.explain.Explainer;
+import io.selvedge.node.diagnostics.DiagnosticsService.Problem;
+import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.StatusRegistry.Decided;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Services and names as one node has them: this one, or another that is asked. Thread-safe. */
+record NodeQueryRouter(StatusRegistry board, RemoteNodeClient others, NodeNameResolver meant) {
+    static final String SERVICE = "service";
+    static final String RESOLVE = "resolve";
+
+    /** By {@code service.schema.json}; from this node unless another, or a pod, is named. */
+    Map<String, @Nullable Object> service(Decided decided, String text, @Nullable String from) {
+        var service = ServiceDiagnostics.meant(board.serving().services(), text);
+        var body = new LinkedHashMap<String, @Nullable Object>();
+        body.put("service", service);
+        body.putAll(
+                account(
+                        decided,
+                        from,
+                        SERVICE + " " + service,
+                        () -> ServiceDiagnostics.own(board, decided.view(), service),
+                        ServiceDiagnostics::of));
+        return body;
+    }
+
+    /** By {@code resolve.schema.json}; from whom as of a service. */
+    Map<String, @Nullable Object> resolve(
+            Decided decided, String name, String type, @Nullable String from) {
+        var _ = DnsDiagnostics.tried(name, type, DomainName.ROOT);
+        return account(
+                decided,
+                from,
+                String.join(" ", RESOLVE, name, type),
+                () -> new DnsDiagnostics(board, decided.view()).resolve(name, type),
+                DnsDiagnostics::of);
+    }
+
+    Map<String, @Nullable Object> resolved(Decided decided, String name, String type) {
+        try {
+            return new DnsDiagnostics(board, decided.view()).resolve(name, type);
+        } catch (Problem problem) {
+            return Map.of("problem", String.valueOf(problem.getMessage()));
+        }
+    }
+
+    /** What this node says, or the one that somebody names by itself or by a pod; with its name. */
+    private Map<String, @Nullable Object> account(
+            Decided decided,
+            @Nullable String from,
+            String question,
+            Supplier<Map<String, @Nullable Object>> own,
+            Function<UntrustedReply, Map<String, @Nullable Object>> told) {
+        var self = decided.plan().self();
+        var ofPod =
+                from == null || Explainer.find(decided.view(), from) != null
+                        ? null
+                        : ServiceDiagnostics.nodeOf(board.serving().services(), from);
+        var node =
+                from == null
+                        ? self
+                        : ofPod != null && decided.view().grant(ofPod) != null
+                                ? ofPod
+                                : meant.node(decided, from);
+        var name = DiagnosticsService.name(decided, node);
+        if (!node.equals(self) && !DiagnosticsService.isCloud(decided, self)) {
+            throw new Problem(403, name + " tells this to cloud nodes alone: ask on one, or there");
+        }
+        var body = new LinkedHashMap<String, @Nullable Object>();
+        body.put("from", name);
+        body.putAll(
+                node.equals(self)
+                        ? own.get()
+                        : others.ask(
+                                        decided,
+                                        node,
+                                        question,
+                                        told,
+                                        why ->
+                                                Map.<String, @Nullable Object>of(
+                                                        "problem",
+                                                        why
+                                                                + "; on its own host it answers also then"))
+                                .toCompletableFuture()
+                                .join());
+        if (body.get("problem") instanceof String why) {
+            throw new Problem(503, name + " " + why);
+        }
+        return body;
+    }
+}

@@ -1,0 +1,278 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.diagnostics;
+
+import com.fasterxml.jackson.jr.ob.JSON;
+import io.selvedge.driver.ipsec.Esp;
+import io.selvedge.driver.nft.Drops;
+import io.selvedge.membership.AkkaClusterManager;
+import io.selvedge.model.Subject;
+import io.selvedge.node.metrics.CertificateAges;
+import io.selvedge.node.metrics.NodeMetrics;
+import io.selvedge.node.paths.ProbeCounts;
+import io.selvedge.node.status.OperationLedger;
+import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.UplinkState;
+import io.selvedge.paths.Health;
+import io.selvedge.paths.HealthProbeHistory;
+import io.selvedge.paths.PeerHealth;
+import io.selvedge.paths.PeerPath;
+import io.selvedge.plan.Connectors;
+import io.selvedge.plan.PeerPlan;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a node answers when asked for its status: one JSON document, by {@code status.schema.json}.
+ */
+public final class NodeStatus {
+    /**
+     * Within the JVM's first second, which also knows its start, and a hundred classes to tell it.
+     */
+    private static final long STARTED = System.nanoTime();
+
+    private final String name;
+    private final StatusRegistry board;
+    private final OperationLedger ledger;
+    private final Supplier<Duration> fabricUptime;
+    private final Supplier<@Nullable AkkaClusterManager> cluster;
+    private final Supplier<Esp> esp;
+    private final Drops drops;
+
+    public NodeStatus(
+            String name,
+            StatusRegistry board,
+            OperationLedger ledger,
+            Supplier<Duration> fabricUptime,
+            Supplier<@Nullable AkkaClusterManager> cluster,
+            Supplier<Esp> esp,
+            Drops drops) {
+        this.esp = esp;
+        this.name = name;
+        this.board = board;
+        this.ledger = ledger;
+        this.fabricUptime = fabricUptime;
+        this.cluster = cluster;
+        this.drops = drops;
+    }
+
+    public String json() {
+        try {
+            return JSON.std.with(JSON.Feature.WRITE_NULL_PROPERTIES).asString(document());
+        } catch (IOException impossible) {
+            throw new UncheckedIOException(impossible);
+        }
+    }
+
+    /** What monitoring reads of the same. */
+    public NodeMetrics metrics(ProbeCounts probes, Path enrolment) {
+        return new NodeMetrics(
+                board, ledger, probes, drops, new CertificateAges(enrolment), this::uptimes);
+    }
+
+    /** For how long the process and each plane has run; zero for one that does not. */
+    SortedMap<String, Duration> uptimes() {
+        var plane = cluster.get();
+        return new TreeMap<>(
+                Map.of(
+                        "jvm",
+                        Duration.ofNanos(System.nanoTime() - STARTED),
+                        "fabric",
+                        fabricUptime.get(),
+                        "cluster",
+                        plane == null ? Duration.ZERO : plane.uptime()));
+    }
+
+    private Map<String, @Nullable Object> document() {
+        var fabric = board.fabric();
+        var grant = fabric.grant();
+        var plane = cluster.get();
+        var document = new LinkedHashMap<String, @Nullable Object>();
+        document.put("node", name);
+        document.put(
+                "roles",
+                grant == null
+                        ? List.of()
+                        : grant.roles().stream().map(role -> role.toString()).toList());
+        document.put("site", grant == null ? null : grant.site());
+        document.put("fabricAddress", grant == null ? null : grant.fabricAddress().toString());
+        var uptimes = new LinkedHashMap<String, Double>();
+        uptimes().forEach((part, uptime) -> uptimes.put(part, seconds(uptime)));
+        document.put("uptimeSeconds", uptimes);
+        document.put("members", plane == null ? List.of() : members(plane));
+        var digests = new LinkedHashMap<String, String>();
+        fabric.digests().forEach((scope, digest) -> digests.put(scope.toString(), digest));
+        document.put("digests", digests);
+        document.put("tunnels", board.paths().peers().values().stream().map(this::tunnel).toList());
+        document.put("connectors", connectors());
+        document.put("esp", esp.get().toString());
+        document.put("uplinks", board.uplinks().stream().map(NodeStatus::uplink).toList());
+        document.put("operations", operations());
+        var refusals = new LinkedHashMap<String, Long>();
+        fabric.refusals().forEach((cause, count) -> refusals.put(kebab(cause), count));
+        document.put("refusals", refusals);
+        document.put("drops", drops());
+        document.put("outbox", outbox());
+        document.put("faults", board.faults().standing());
+        document.put("inSync", fabric.inSync());
+        document.put("health", lower(board.health()));
+        return document;
+    }
+
+    /** Null unless the node chooses among several. */
+    private @Nullable Map<String, List<String>> connectors() {
+        var decided = board.decided();
+        var settings = decided == null ? null : decided.view().settings();
+        if (decided == null
+                || settings == null
+                || !settings.payload().hasStandby()
+                || settings.payload().connectors().containsKey(decided.plan().self())) {
+            return null;
+        }
+        var self = decided.plan().self();
+        Function<List<Subject>, List<String>> names =
+                nodes ->
+                        nodes.stream()
+                                .flatMap(
+                                        node -> Stream.ofNullable(decided.plan().peers().get(node)))
+                                .map(PeerPlan::name)
+                                .toList();
+        return new TreeMap<>(
+                Map.of(
+                        "preferred",
+                        names.apply(
+                                Connectors.preferred(
+                                        self, settings.payload().connectors().keySet())),
+                        "held",
+                        names.apply(decided.view().connectorsOf(self))));
+    }
+
+    private static Map<String, @Nullable Object> uplink(UplinkState state) {
+        var uplink = new LinkedHashMap<String, @Nullable Object>();
+        var budget = state.budget();
+        var usage = state.usage();
+        uplink.put("device", state.device());
+        uplink.put("state", lower(state.use()));
+        uplink.put("address", Objects.toString(state.address(), null));
+        uplink.put("budgetBytes", budget == null ? null : budget.bytes());
+        uplink.put("usedBytes", usage == null ? null : usage.bytes());
+        uplink.put("renews", usage == null ? null : usage.since().plusMonths(1).toString());
+        return uplink;
+    }
+
+    private static List<Map<String, Object>> members(AkkaClusterManager plane) {
+        return plane.members().stream()
+                .<Map<String, Object>>map(member ->
+                        Map.of(
+                                "address", member.address(),
+                                "status", member.status(),
+                                "dataCenter", member.dataCenter(),
+                                "reachable", member.reachable()))
+                .toList();
+    }
+
+    private static void health(Map<String, @Nullable Object> tunnel, @Nullable PeerHealth known) {
+        tunnel.put("health", lower(known == null ? Health.UNKNOWN : known.health()));
+        tunnel.put(
+                "provenSecondsAgo",
+                known == null || known.provenAt() == HealthProbeHistory.Proof.NEVER
+                        ? null
+                        : (millis() - known.provenAt()) / 1000.0);
+        var fault = known == null ? null : known.fault();
+        tunnel.put(
+                "fault",
+                fault == null ? null : Map.of("step", lower(fault.step()), "says", fault.words()));
+    }
+
+    private static long millis() {
+        return System.nanoTime() / 1_000_000;
+    }
+
+    private Map<String, @Nullable Object> tunnel(PeerPath path) {
+        long age = millis() - path.sinceMillis();
+        var tunnel = new LinkedHashMap<String, @Nullable Object>();
+        tunnel.put("peer", path.peer());
+        tunnel.put("state", lower(path.state()));
+        tunnel.put("path", lower(path.way()));
+        tunnel.put("relay", path.course().relay());
+        tunnel.put("standby", path.course().standby());
+        tunnel.put("transport", path.course().tcp() ? "tcp" : "udp");
+        health(tunnel, board.tunnels().health().get(path.peer()));
+        tunnel.put("ikeIds", path.ikeIds());
+        tunnel.put("childIds", path.childIds());
+        tunnel.put("since", Instant.now().minusMillis(age).toString());
+        return tunnel;
+    }
+
+    private Map<String, Object> operations() {
+        var operations = new LinkedHashMap<String, Object>();
+        ledger.entries()
+                .forEach((driver, entry) -> {
+                    var counted = new LinkedHashMap<String, @Nullable Object>();
+                    counted.put("count", entry.count());
+                    counted.put("lastCause", entry.lastCause());
+                    var at = entry.lastAt();
+                    counted.put("lastAt", at == null ? null : at.toString());
+                    operations.put(driver, counted);
+                });
+        return operations;
+    }
+
+    private @Nullable Map<String, Long> drops() {
+        if (!board.begun().toCompletableFuture().isDone()) {
+            return null; // Who asks again and again would hold the start up.
+        }
+        try {
+            var packets = new TreeMap<String, Long>();
+            drops.read()
+                    .forEach((counter, count) ->
+                            packets.put(counter.replace("_dropped", ""), count.packets()));
+            return packets;
+        } catch (IOException unreadable) {
+            return null;
+        }
+    }
+
+    private @Nullable Map<String, @Nullable Object> outbox() {
+        var reports = board.reports();
+        var status = reports.outbox();
+        if (status == null) {
+            return null;
+        }
+        var outbox = new LinkedHashMap<String, @Nullable Object>();
+        outbox.put("depth", status.depth());
+        outbox.put("bytes", status.bytes());
+        outbox.put("oldest", status.oldest() == null ? null : status.oldest().toString());
+        outbox.put("epoch", status.epoch());
+        outbox.put("acknowledged", status.acknowledged());
+        outbox.put("dropped", status.dropped());
+        outbox.put("failure", reports.failure());
+        return outbox;
+    }
+
+    private static String lower(Enum<?> value) {
+        return value.name().toLowerCase(Locale.ROOT);
+    }
+
+    private static String kebab(Enum<?> value) {
+        return lower(value).replace('_', '-');
+    }
+
+    private static double seconds(Duration duration) {
+        return duration.toMillis() / 1000.0;
+    }
+}

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.diagnostics;
+
+import io.selvedge.explain.Explainer;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Subject;
+import io.selvedge.node.diagnostics.DiagnosticsService.Problem;
+import io.selvedge.node.status.StatusRegistry.Decided;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/** Has the pods of one node ask those of another, by whichever node can. Thread-safe. */
+final class Pings {
+    private static final String PROBLEM = "problem";
+    private static final String MILLISECONDS = "milliseconds";
+    private static final int COUNT_MAX = 20;
+
+    /** The first answer tells, and one that got lost says nothing yet. */
+    private static final List<String> LOOKS = List.of("1", "2");
+
+    private final RemoteNodeClient others;
+    private final DiagnosticsService.Pods pods;
+    private final NodeNameResolver meant;
+
+    /** Who asks the same meanwhile waits for these: a node answers few questions at once. */
+    private final Map<Look, CompletableFuture<Optional<Boolean>>> looking = new HashMap<>();
+
+    private record Look(Subject from, IpAddress target) {}
+
+    Pings(RemoteNodeClient others, DiagnosticsService.Pods pods, NodeNameResolver meant) {
+        this.others = others;
+        this.pods = pods;
+        this.meant = meant;
+    }
+
+    /** By {@code ping.schema.json}. */
+    Map<String, @Nullable Object> ping(Decided decided, String from, String to, String count) {
+        var one = meant.node(decided, from);
+        var other = meant.node(decided, to);
+        if (!count.matches("[1-9]\\d?") || Integer.parseInt(count) > COUNT_MAX) {
+            throw new Problem(400, "count is '%s', not 1 to %d".formatted(count, COUNT_MAX));
+        }
+        var self = decided.plan().self();
+        if (!one.equals(self) && !DiagnosticsService.isCloud(decided, self)) {
+            throw new Problem(
+                    403,
+                    "%s answers cloud nodes alone: ask on one"
+                            .formatted(DiagnosticsService.name(decided, one)));
+        }
+        var named = Explainer.address(to);
+        var target = named == null ? target(decided, one, other) : named;
+        var told = ask(decided, one, target, count);
+        if (!told.text(PROBLEM).isEmpty()) {
+            throw new Problem(503, told.text(PROBLEM));
+        }
+        var body = new LinkedHashMap<String, @Nullable Object>();
+        body.put("from", DiagnosticsService.name(decided, one));
+        body.put("to", DiagnosticsService.name(decided, other));
+        body.put("address", target.toString());
+        body.put(MILLISECONDS, told.numbers(MILLISECONDS));
+        return body;
+    }
+
+    /** Whether packets pass between two nodes just now; empty when nobody can look. */
+    CompletableFuture<Optional<Boolean>> look(Decided decided, Subject one, Subject other) {
+
+        var self = decided.plan().self();
+        var from = other.equals(self) ? other : one;
+        return look(decided, from, target(decided, from, from.equals(one) ? other : one));
+    }
+
+    /** Whether a pod answers one of another node; empty when nobody can look. */
+    synchronized CompletableFuture<Optional<Boolean>> look(
+            Decided decided, Subject from, IpAddress target) {
+        looking.values().removeIf(CompletableFuture::isDone);
+        Executor apart = work -> Thread.ofVirtual().name("look").start(work);
+        return looking.computeIfAbsent(
+                        new Look(from, target),
+                        _ ->
+                                CompletableFuture.supplyAsync(
+                                        () -> answers(decided, from, target), apart))
+                .copy();
+    }
+
+    private Optional<Boolean> answers(Decided decided, Subject from, IpAddress target) {
+        var self = decided.plan().self();
+        if (!from.equals(self) && !DiagnosticsService.isCloud(decided, self)) {
+            return Optional.empty();
+        }
+        for (var look : LOOKS) {
+            var told = ask(decided, from, target, look);
+            if (!told.text(PROBLEM).isEmpty()) {
+                return Optional.empty();
+            }
+            if (told.numbers(MILLISECONDS).stream().anyMatch(each -> each >= 0)) {
+                return Optional.of(true);
+            }
+        }
+        return Optional.of(false);
+    }
+
+    /** What this node tells who has it ask. */
+    Map<String, Object> echo(Decided decided, String to, String count) {
+        var own = DiagnosticsService.grant(decided, decided.plan().self());
+        var address = Explainer.address(to);
+        if (!count.matches("[1-9]\\d?")
+                || address == null
+                || (Explainer.find(decided.view(), to) == null
+                        && cloud(decided).pods().stream()
+                                .noneMatch(pods -> pods.contains(address)))) {
+            return Map.of(
+                    PROBLEM,
+                    "%s knows nobody at %s: the two nodes share no Community"
+                            .formatted(own.name(), to));
+        }
+        try {
+            var source =
+                    own.podCidrs().isEmpty() || cloud(decided).attaches(own)
+                            ? Cidr.gatewayFor(address, own.podCidrs()).orElse(own.fabricAddress())
+                            : null;
+            return Map.of(MILLISECONDS, pods.echo(source, address, Integer.parseInt(count)));
+        } catch (IOException failed) {
+            return Map.of(PROBLEM, own.name() + " cannot ask: " + failed.getMessage());
+        }
+    }
+
+    private UntrustedReply ask(Decided decided, Subject from, IpAddress to, String count) {
+        return from.equals(decided.plan().self())
+                ? new UntrustedReply(echo(decided, to.toString(), count))
+                : others.ask(
+                                decided,
+                                from,
+                                "%s %s %s".formatted(DiagnosticsService.ECHO, to, count),
+                                answer -> answer,
+                                why ->
+                                        new UntrustedReply(
+                                                Map.of(
+                                                        PROBLEM,
+                                                        DiagnosticsService.name(decided, from)
+                                                                + " "
+                                                                + why)))
+                        .toCompletableFuture()
+                        .join();
+    }
+
+    /** The pod that answers probes. */
+    private static IpAddress target(Decided decided, Subject from, Subject to) {
+        var there = DiagnosticsService.grant(decided, to);
+        var here = DiagnosticsService.grant(decided, from).podCidrs();
+        return cloud(decided).probes(there).stream()
+                .filter(probe -> here.stream().anyMatch(own -> own.isV6() == probe.isV6()))
+                .findFirst()
+                .orElse(there.fabricAddress());
+    }
+
+    private static CloudNetwork cloud(Decided decided) {
+        var settings = decided.view().settings();
+        return settings == null ? CloudNetwork.NONE : settings.payload().cloud();
+    }
+}

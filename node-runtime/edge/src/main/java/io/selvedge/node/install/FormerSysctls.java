@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.install;
+
+import io.selvedge.disk.AtomicFile;
+import io.selvedge.driver.ip.IpDriver;
+import io.selvedge.plan.HostConfig;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The settings of the kernel that a node changes, as they were before its first start: a file in
+ * its data folder, with a path below {@code /proc/sys} and a value in each line.
+ */
+public record FormerSysctls(Path dataDir) {
+    private static final Path KERNEL = Path.of("/proc/sys");
+    private static final Path DEVICES_V6 = KERNEL.resolve("net/ipv6/conf");
+
+    /**
+     * strongSwan sets the first. Switching forwarding sets the last two, so they are put back after
+     * it.
+     */
+    private static final List<String> OTHERS =
+            List.of(
+                    "net.core.xfrm_acq_expires",
+                    "net.ipv6.conf.all.forwarding",
+                    "net.ipv4.conf.all.accept_redirects",
+                    "net.ipv4.conf.default.forwarding");
+
+    /**
+     * Once; later starts find what the node itself has set. A full disk keeps no node from
+     * starting.
+     *
+     * @param bridge of pods; one that is there already is FabEdge's, and may be given back
+     */
+    public void remember(String bridge) {
+        try {
+            if (Files.notExists(file())) {
+                write(bridge);
+            }
+        } catch (IOException failed) {
+            LoggerFactory.getLogger(FormerSysctls.class)
+                    .warn(
+                            "an uninstall will not put the kernel's settings back: {}",
+                            failed.toString());
+        }
+    }
+
+    private void write(String bridge) throws IOException {
+        var settings = new ArrayList<Path>();
+        Stream.of(HostConfig.sysctls(), OTHERS, IpDriver.settingsOf(bridge))
+                .flatMap(Collection::stream)
+                .forEach(name -> settings.add(KERNEL.resolve(name.replace('.', '/'))));
+        if (Files.isDirectory(DEVICES_V6)) {
+            try (var devices = Files.list(DEVICES_V6)) {
+                devices.forEach(device -> settings.add(device.resolve("accept_ra")));
+            }
+        }
+        var lines = new StringBuilder();
+        for (var setting : settings) {
+            var value = value(setting);
+            if (value != null) {
+                lines.append(KERNEL.relativize(setting)).append(' ').append(value).append('\n');
+            }
+        }
+        AtomicFile.write(file(), lines.toString());
+    }
+
+    void restore() throws IOException {
+        if (Files.notExists(file())) {
+            return;
+        }
+        for (var line : Files.readAllLines(file())) {
+            var said = line.split(" ", 2);
+            var setting = KERNEL.resolve(said[0]);
+            var now = said.length == 2 && said[0].startsWith("net/") ? value(setting) : null;
+            if (now != null && !now.equals(said[1]) && !isOthers(setting, now)) {
+                Files.writeString(setting, said[1]);
+            }
+        }
+        AtomicFile.delete(file());
+    }
+
+    /** A node has routers heard on, and gives that setting no other value. */
+    private static boolean isOthers(Path setting, String value) {
+        return setting.endsWith("accept_ra") && !value.equals("2");
+    }
+
+    private static @Nullable String value(Path setting) throws IOException {
+        try (var in = Files.newBufferedReader(setting)) {
+            return in.readLine();
+        } catch (NoSuchFileException gone) {
+            return null;
+        }
+    }
+
+    private Path file() {
+        return dataDir.resolve("former-sysctls");
+    }
+}

@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.diagnostics;
+
+/** What reads the answers of other nodes, for the fuzzer. */
+public final class AnswerParsers {
+    private AnswerParsers() {}
+
+    public static void read(String answer) {
+        var told = UntrustedReply.parse(answer);
+        NodeCheckResult.of("a", told).fields();
+        ApplyTimes.of(told, 0).fields(0);
+        PathExplanation.of("a", "b", told).fields();
+    }
+}

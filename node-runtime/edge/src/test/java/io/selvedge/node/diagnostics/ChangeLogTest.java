@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.diagnostics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.node.testing.SmallFabric;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+class ChangeLogTest {
+    private final SmallFabric fabric = new SmallFabric("127.0.90.0/24", 3);
+    private final AtomicLong now = new AtomicLong(1_000);
+    private final ChangeLog log = new ChangeLog(now::get);
+
+    @Test
+    void whatFollowsFromAChangeIsItsOwn() {
+        var first = fabric.view();
+        log.believe(first);
+        log.heard("one", null);
+        log.heard("one", "one");
+        log.heard("two", "one");
+        fabric.regroup(1, 2);
+        log.believe(fabric.view());
+        log.heard("two", "two");
+        now.addAndGet(ChangeLog.FOLLOWS.toNanos() - 1);
+        fabric.regroup(1);
+        var then = fabric.view();
+        log.believe(then);
+        now.addAndGet(1);
+        fabric.regroup(2);
+        log.believe(fabric.view());
+
+        assertThat(log.changes()).extracting(ChangeLog.Change::id).containsExactly("one", "two");
+        var two = log.changes().getLast();
+        assertThat(two.at()).isEqualTo(1_000);
+        assertThat(two.before()).isEqualTo(first);
+        assertThat(two.after()).as("later words are no part of it").isEqualTo(then);
+        assertThat(log.changes().getFirst().before()).as("it may be old").isNull();
+    }
+
+    @Test
+    void aChangeIsFoundByHowItsNameBeginsAndTheLatestOfTheSame() {
+        log.believe(fabric.view());
+        for (var id : new String[] {"a1", "b2", "a1"}) {
+            log.heard(id, null);
+        }
+        assertThat(ChangeLog.find(log.changes(), "a")).isEqualTo(2);
+        assertThat(ChangeLog.find(log.changes(), "b2")).isEqualTo(1);
+        assertThat(ChangeLog.find(log.changes(), "c")).isNegative();
+        assertThat(ChangeLog.without(log.changes(), "c")).contains("'c'", "a1, b2, a1");
+        assertThat(ChangeLog.without(List.of(), "c"))
+                .contains("ask the cloud node that reads the manifests");
+    }
+
+    @Test
+    void theLastFewAreKept() {
+        log.believe(fabric.view());
+        for (int i = 0; i <= ChangeLog.KEPT; i++) {
+            log.heard("change" + i, null);
+        }
+        assertThat(log.changes()).hasSize(ChangeLog.KEPT);
+        assertThat(log.changes().getFirst().id()).isEqualTo("change1");
+    }
+}

@@ -1,0 +1,214 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.diagnostics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.selvedge.explain.GrantDigest;
+import io.selvedge.node.diagnostics.ChangeLog.Change;
+import io.selvedge.node.diagnostics.ConvergenceReport.Asked;
+import io.selvedge.node.status.ApplyHistory.Arrival;
+import io.selvedge.node.status.HistogramSnapshot;
+import io.selvedge.node.testing.JsonSchemas;
+import io.selvedge.node.testing.SmallFabric;
+import io.selvedge.replication.trust.View;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Two changes of one Community, which concern all nodes: "one" after 100 seconds, "two" after 200;
+ * it is asked after 260.
+ */
+class ConvergenceReportTest {
+    private static final long SECOND = 1_000_000_000;
+    private static final Instant START = Instant.parse("2026-11-22T10:00:00Z");
+
+    private final SmallFabric fabric = new SmallFabric("127.0.91.0/24", 4);
+    private final View before = fabric.view();
+    private final View one = regrouped(1, 2, 3);
+    private final View two = regrouped(1, 2);
+    private final List<Change> changes =
+            List.of(
+                    new Change("old", 0, null, before),
+                    new Change("one", 100 * SECOND, before, one),
+                    new Change("two", 200 * SECOND, one, two));
+    private final List<Asked> nodes = new ArrayList<>();
+
+    @Test
+    void aChangeTookAsLongAsUntilEachNodeCarriedIt() throws IOException {
+        well(0, arrival(0, one, 101, 102L), arrival(0, two, 201, 203L));
+        well(1, arrival(1, before, 1, 2L), arrival(1, one, 104, 108L));
+        well(2, arrival(2, before, 1, 2L), arrival(2, two, 230, 240L));
+        var body = ask(1);
+        assertThat(body.at("/change/at").textValue()).isEqualTo("2026-11-22T10:01:40Z");
+        assertThat(body.at("/change/carrying").intValue()).isEqualTo(3);
+        assertThat(body.at("/nodes").findValues("toCarriesSeconds"))
+                .as("node2 heard of both at once")
+                .extracting(JsonNode::doubleValue)
+                .containsExactly(2.0, 8.0, 140.0);
+        assertThat(body.at("/sites/1/toKernel/changes").intValue()).isEqualTo(2);
+        assertThat(body.at("/sites/1/toKernel/p50Seconds").doubleValue()).isEqualTo(4);
+        assertThat(body.at("/sites/1/toCarries/p99Seconds").doubleValue()).isEqualTo(140);
+    }
+
+    @Test
+    void whoIsBehindSaysWhatItWantsAndCarriesAndWhy() throws IOException {
+        well(0, arrival(0, two, 201, 203L));
+        ask(1, true, "carries", null, arrival(1, two, 201, 202L));
+        ask(2, true, "degraded", null, arrival(2, one, 101, 102L), arrival(2, two, 210, null));
+        ask(3, false, "carries", null, arrival(3, one, 101, 102L));
+        ask(4, false, "unknown", "node4 does not answer");
+        var body = ask();
+        assertThat(body.at("/change/id").textValue()).isEqualTo("two");
+        assertThat(body.at("/change/nodes").intValue()).isEqualTo(5);
+        assertThat(body.at("/change/carrying").intValue()).isEqualTo(2);
+        assertThat(lines(body))
+                .containsExactly(
+                        "node2 held wants two carries one since 2026-11-22T10:03:30Z: degraded here",
+                        "node3 behind wants two carries one since 2026-11-22T10:03:20Z: it has yet"
+                                + " to hear of it, or to do it",
+                        "node4 unknown wants two carries null since 2026-11-22T10:00:07Z: node4"
+                                + " does not answer");
+        assertThat(body.at("/sites/1/silent").intValue()).isOne();
+    }
+
+    /** Whoever carried a change has it, whatever becomes of its tunnels or of what is wanted. */
+    @Test
+    void whatArrivedStaysArrived() throws IOException {
+        ask(1, false, "dead", null, arrival(1, one, 101, 102L));
+        assertThat(ask(1).at("/nodes/0/state").textValue()).isEqualTo("carries");
+        assertThat(ask(2).at("/nodes/0/state").textValue()).isEqualTo("behind");
+    }
+
+    /** It was held before that was wanted again, and then nobody was to do anything. */
+    @Test
+    void whatIsWantedAgainIsNotTimedByWhenItFirstCame() throws IOException {
+        var again = new Change("one", 250 * SECOND, two, one);
+        well(1, arrival(1, one, 101, 102L));
+        var body =
+                json(
+                        new ConvergenceReport(one, List.of(changes.get(2), again), nodes, now())
+                                .of(1));
+        assertThat(body.at("/nodes/0/state").textValue()).isEqualTo("carries");
+        assertThat(body.at("/nodes/0/toCarriesSeconds").isNull()).isTrue();
+    }
+
+    /** A build that tells no arrivals, and a node that began after the change. */
+    @Test
+    void whatNobodyTimedIsNoFigure() throws IOException {
+        well(0);
+        well(
+                1,
+                new Arrival(
+                        GrantDigest.told(two, SmallFabric.subject(1)), false, 250 * SECOND, 251L));
+        var body = ask(2);
+        assertThat(body.at("/nodes").findValuesAsText("state"))
+                .containsExactly("carries", "carries");
+        assertThat(body.at("/nodes").findValuesAsText("toKernelSeconds"))
+                .containsExactly("null", "null");
+        assertThat(body.at("/sites/0/toKernel/changes").intValue()).isZero();
+        assertThat(body.at("/sites/0/toKernel/p50Seconds").isNull()).isTrue();
+    }
+
+    /** As on an edge, and on a cloud node without manifests. */
+    @Test
+    void withoutAChangeThatIsKnownWhatIsBelievedCounts() throws IOException {
+        well(1, arrival(1, two, 201, 202L));
+        ask(2, false, "carries", null, arrival(2, one, 101, 102L));
+        var body = json(new ConvergenceReport(two, List.of(), nodes, now()).ofAll());
+        assertThat(body.get("change").isNull()).isTrue();
+        assertThat(body.at("/sites/0/carrying").intValue()).isOne();
+        assertThat(lines(body)).singleElement().asString().startsWith("node2 behind wants null");
+    }
+
+    @Test
+    void whatNodesCountedAddsUpBySite() throws IOException {
+        well(1);
+        well(2);
+        var body = ask();
+        assertThat(body.at("/sites/0/site").textValue()).isEqualTo("plant");
+        assertThat(body.at("/sites/0/toKernel/changes").intValue()).isEqualTo(4);
+        assertThat(body.at("/sites/0/toKernel/p50Seconds").doubleValue()).isEqualTo(0.5);
+        assertThat(body.at("/sites/0/toKernel/p99Seconds").doubleValue()).isEqualTo(2.5);
+    }
+
+    private View regrouped(int... edges) {
+        fabric.regroup(edges);
+        return fabric.view();
+    }
+
+    private static Arrival arrival(int node, View told, long held, @Nullable Long carried) {
+        return new Arrival(
+                GrantDigest.told(told, SmallFabric.subject(node)),
+                true,
+                held * SECOND,
+                carried == null ? null : (Long) (carried * SECOND));
+    }
+
+    private void well(int node, Arrival... arrivals) {
+        ask(node, true, "carries", null, arrivals);
+    }
+
+    private void ask(
+            int node,
+            boolean current,
+            String health,
+            @Nullable String silent,
+            Arrival... arrivals) {
+        var name = "node" + node;
+        var wrong = health.equals("degraded") ? List.of("degraded here") : List.<String>of();
+        nodes.add(
+                new Asked(
+                        SmallFabric.subject(node),
+                        node == 0 ? "cloud" : "plant",
+                        new NodeCheckResult(
+                                name, current, health, 0, 0, null, List.of(), wrong, List.of(),
+                                silent),
+                        new ApplyTimes(
+                                HistogramSnapshot.NOTHING.with(0.5).with(2.5),
+                                HistogramSnapshot.NOTHING,
+                                List.of(arrivals))));
+    }
+
+    private JsonNode ask() throws IOException {
+        return json(new ConvergenceReport(two, changes, nodes, now()).ofAll());
+    }
+
+    private JsonNode ask(int change) throws IOException {
+        return json(new ConvergenceReport(two, changes, nodes, now()).of(change));
+    }
+
+    private static ConvergenceReport.Moment now() {
+        return new ConvergenceReport.Moment(
+                START.plusSeconds(260), 260 * SECOND, Map.of("node4", START.plusSeconds(7)));
+    }
+
+    private static JsonNode json(Map<String, ?> body) throws IOException {
+        var json = new ObjectMapper().valueToTree(body);
+        assertThat(JsonSchemas.violations("convergence.schema.json", json.toString())).isEmpty();
+        return new ObjectMapper().readTree(json.toString());
+    }
+
+    private static List<String> lines(JsonNode body) {
+        var lines = new ArrayList<String>();
+        for (var node : body.get("nodes")) {
+            lines.add(
+                    "%s %s wants %s carries %s since %s: %s"
+                            .formatted(
+                                    node.get("node").asText(),
+                                    node.get("state").asText(),
+                                    node.get("wants").asText(),
+                                    node.get("carries").asText(),
+                                    node.get("since").asText(),
+                                    node.get("why").asText()));
+        }
+        return lines;
+    }
+}

@@ -1,0 +1,399 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.diagnostics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.selvedge.model.IpAddress;
+import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.testing.JsonSchemas;
+import io.selvedge.node.testing.SmallFabric;
+import io.selvedge.paths.Health;
+import io.selvedge.paths.PeerHealth;
+import io.selvedge.plan.Plan;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Nodes that ask each other why packets pass, without a network. */
+class DiagnosticsServiceTest {
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final List<Double> LOST = List.of(-1.0, -1.0, -1.0);
+
+    private final SmallFabric fabric = new SmallFabric("127.0.86.0/24", 3);
+    private final Map<IpAddress, BiFunction<IpAddress, String, String>> running = new HashMap<>();
+    private final Map<Integer, StatusRegistry> boards = new HashMap<>();
+    private final List<String> asked = new CopyOnWriteArrayList<>();
+    private List<Double> echoes = List.of(1.5, -1.0);
+    private final Set<String> silentPods = new TreeSet<>();
+    private final Set<IpAddress> frozen = ConcurrentHashMap.newKeySet();
+    private CompletableFuture<Boolean> echoEnds = CompletableFuture.completedFuture(true);
+    private final ChangeLog changes = new ChangeLog(System::nanoTime);
+    private final DiagnosticsService cloud = node(0);
+    private final DiagnosticsService edge1 = node(1);
+    private final DiagnosticsService edge2 = node(2);
+
+    @Test
+    void bothEndsTell() throws IOException {
+        var answer = answer(cloud.answer(List.of("explain", "node1", "10.244.2.9")));
+        assertThat(answer.at("/status").intValue()).isEqualTo(200);
+        var body = answer.get("body");
+        assertThat(JsonSchemas.violations("explain.schema.json", body.toString())).isEmpty();
+        assertThat(body.at("/ways/0/from").textValue()).isEqualTo("node1");
+        assertThat(body.at("/ways/1/from").textValue()).isEqualTo("node2");
+        assertThat(body.at("/ways/1/links/0/link").textValue()).isEqualTo("grant");
+        assertThat(body.get("broken").isNull()).isTrue();
+        assertThat(asked)
+                .as("the first answer tells, also of the pod that was named")
+                .containsExactly("null 10.244.2.254 1", "null 10.244.2.9 1");
+    }
+
+    /** Its node is well, so nothing else would tell. */
+    @Test
+    void aPodThatAloneIsSilentIsNamed() throws IOException {
+        silentPods.add("10.244.2.9");
+        for (var ends : List.of(List.of("node1", "10.244.2.9"), List.of("10.244.2.9", "node1"))) {
+            var body =
+                    answer(cloud.answer(List.of("explain", ends.getFirst(), ends.getLast())))
+                            .get("body");
+            assertThat(JsonSchemas.violations("explain.schema.json", body.toString())).isEmpty();
+            assertThat(body.at("/broken/says").textValue())
+                    .isEqualTo("10.244.2.9 answers none, and node2 does: it is that pod");
+        }
+        assertThat(broken(cloud).isNull()).as("between the nodes all is well").isTrue();
+    }
+
+    @Test
+    void theOneThatIsSilentIsSaid() throws IOException {
+        running.remove(fabric.address(2));
+        var body = answer(cloud.answer(List.of("explain", "node1", "node2"))).get("body");
+        assertThat(JsonSchemas.violations("explain.schema.json", body.toString())).isEmpty();
+        assertThat(body.at("/ways/0/links")).isNotEmpty();
+        assertThat(body.at("/ways/1/problem").textValue()).startsWith("node2 does not answer");
+        assertThat(body.at("/ways/1/links")).as("what the records say").hasSize(2);
+    }
+
+    @Test
+    @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void r3_whoNeverAnswersHoldsNoGlanceUp() throws IOException {
+        frozen.add(fabric.address(1));
+        var checks = answer(cloud.answer(List.of("checks", "0"))).get("body");
+        assertThat(JsonSchemas.violations("checks.schema.json", checks.toString())).isEmpty();
+        assertThat(checks.findValuesAsText("node")).containsExactly("node0");
+        assertThat(checks.get("awaited")).hasSize(3);
+        assertThat(answer(cloud.answer(List.of("checks", "2000"))).at("/body/awaited"))
+                .hasToString("[\"node1\"]");
+
+        var body = answer(cloud.answer(List.of("explain", "node1", "node2", "1"))).get("body");
+        assertThat(JsonSchemas.violations("explain.schema.json", body.toString())).isEmpty();
+        assertThat(body.get("awaited")).hasToString("[\"an echo\",\"node1\"]");
+        assertThat(body.at("/ways/0/links").findValuesAsText("link"))
+                .containsExactly("grant", "community");
+        assertThat(body.at("/ways/0/problem").textValue()).isEqualTo("node1 has yet to answer");
+        assertThat(answer(cloud.answer(List.of("checks", "10000"))).get("status"))
+                .hasToString("400");
+    }
+
+    @Test
+    @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void r3_anEchoOnItsWayIsNoYes() throws IOException {
+        hold(1);
+        var question = List.of("explain", "node1", "node2");
+        assertThat(
+                        answer(cloud.answer(question))
+                                .at("/body/ways/0/links")
+                                .findValuesAsText("state"))
+                .endsWith("holds");
+        echoEnds = new CompletableFuture<>();
+        var body = answer(cloud.answer(List.of("explain", "node1", "node2", "1"))).get("body");
+        echoEnds.complete(true);
+        assertThat(body.get("awaited")).hasToString("[\"an echo\"]");
+        assertThat(body.at("/ways/0/links").findValuesAsText("state")).endsWith("unknown");
+    }
+
+    @Test
+    void anEdgeAsksAboutItselfAlone() throws IOException {
+        var own = answer(edge1.answer(List.of("explain", "node1", "node2"))).get("body");
+        assertThat(own.at("/ways/0/links")).isNotEmpty();
+        assertThat(own.at("/ways/1/links")).isNotEmpty();
+        var others = answer(edge1.answer(List.of("explain", "node2", "node3"))).get("body");
+        assertThat(others.at("/ways/0/problem").textValue()).contains("cloud nodes alone");
+        assertThat(edge2.tell(fabric.address(1), "way " + SmallFabric.subject(3))).isEmpty();
+        assertThat(edge2.tell(fabric.address(0), "way " + SmallFabric.subject(3))).isNotEmpty();
+        assertThat(edge2.tell(IpAddress.parse("127.0.86.99"), "way " + SmallFabric.subject(3)))
+                .isEmpty();
+    }
+
+    @Test
+    void aFirstBrokenLinkIsNamedWhoeverSeesIt() throws IOException {
+        echoes = LOST;
+        tells(2, "path", "none \\u001b[31mfor\\u001b[0m 3 s", "see");
+        var broken = broken(cloud);
+        assertThat(broken.get("from").textValue()).isEqualTo("node2");
+        assertThat(broken.get("says").textValue())
+                .as("nobody elsewhere rules this terminal")
+                .isEqualTo("none  [31mfor [0m 3 s");
+    }
+
+    @Test
+    void aRuleThatOneEndNamesGoesBeforeATunnelThatTheOtherMisses() throws IOException {
+        echoes = LOST;
+        tells(1, "path", "none for 3 s", "see that node2 runs");
+        tells(2, "filter", "dropped by chain X", "");
+        assertThat(broken(cloud).get("says").textValue()).isEqualTo("dropped by chain X");
+    }
+
+    /** It may be a rule on that very machine. */
+    @Test
+    void whileOneEndLooksForTheReasonTheOthersGuessWaits() throws IOException {
+        echoes = LOST;
+        tells(1, "path", "none for 3 s", "nothing answers at node2");
+        var sought = "the reason is being looked for: ask again in some seconds";
+        tells(2, "path", "none for 3 s", sought);
+        assertThat(broken(cloud).get("fix").textValue()).isEqualTo(sought);
+    }
+
+    @Test
+    void packetsThatWereJustSentKnowBetterThanProbesOfBefore() throws IOException {
+        tells(2, "probes", "not answered for 34 s", "wait");
+        assertThat(broken(cloud).isNull()).as("they pass again").isTrue();
+        tells(2, "filter", "TCP is dropped by chain X", "");
+        assertThat(broken(cloud).isNull()).as("pings pass, and TCP does not").isFalse();
+
+        running.put(fabric.address(2), edge2::tell);
+        echoes = LOST;
+        for (var asked : List.of(cloud, edge1, edge2)) {
+            var broken = broken(asked);
+            assertThat(broken.get("link").textValue()).isEqualTo("probes");
+            assertThat(broken.get("says").textValue()).startsWith("no packet is answered just now");
+        }
+    }
+
+    private static JsonNode broken(DiagnosticsService asked) throws IOException {
+        var body = answer(asked.answer(List.of("explain", "node1", "node2"))).get("body");
+        assertThat(JsonSchemas.violations("explain.schema.json", body.toString())).isEmpty();
+        return body.get("broken");
+    }
+
+    /** Has a node name one broken link; all else it answers as ever. */
+    private void tells(int node, String link, String says, String fix) {
+        BiFunction<IpAddress, String, String> former = node == 1 ? edge1::tell : edge2::tell;
+        running.put(
+                fabric.address(node),
+                (from, question) ->
+                        question.startsWith("way")
+                                ? """
+                                {"links":[{"link":"%s","state":"broken","says":"%s","records":[],"fix":"%s"}]}
+                                """
+                                        .formatted(link, says, fix)
+                                : former.apply(from, question));
+    }
+
+    @Test
+    void whoIsNoNodeIsToldFromWhoIsMisspelled() throws IOException {
+        assertThat(problem(cloud, "edge5")).isEqualTo("revoked");
+        assertThat(problem(cloud, "ndoe2"))
+                .isEqualTo("no node is called 'ndoe2'; did you mean node2?");
+        assertThat(problem(cloud, "elsewhere")).endsWith("see 'selvedge nodes'");
+        assertThat(problem(edge1, "edge5")).contains("a cloud node knows all");
+    }
+
+    private static String problem(DiagnosticsService asked, String name) throws IOException {
+        return answer(asked.answer(List.of("explain", "node1", name)))
+                .at("/body/problem")
+                .textValue();
+    }
+
+    @Test
+    void whatMakesNoSenseIsSaid() throws IOException {
+        assertThat(
+                        answer(cloud.answer(List.of("explain", "node1", "edge9")))
+                                .get("status")
+                                .intValue())
+                .isEqualTo(404);
+        assertThat(
+                        answer(cloud.answer(List.of("explain", "node1", "10.244.1.7")))
+                                .get("status")
+                                .intValue())
+                .isEqualTo(400);
+        var early =
+                new DiagnosticsService(
+                        new StatusRegistry(),
+                        new ChangeLog(System::nanoTime),
+                        (_, _, _) -> new CompletableFuture<>(),
+                        (_, _, _) -> List.of(),
+                        _ -> Optional.empty(),
+                        List::of);
+        assertThat(
+                        answer(early.answer(List.of("explain", "node1", "node2")))
+                                .get("status")
+                                .intValue())
+                .isEqualTo(503);
+    }
+
+    @Test
+    void whoIsNoNodeAnyMoreIsNotToldToWait() throws IOException {
+        var stranger = node(4);
+        assertThat(answer(stranger.answer(List.of("checks"))).at("/body/problem").textValue())
+                .contains("new invitation");
+    }
+
+    @Test
+    void allNodesAreCheckedAndTheSilentOneIsSaid() throws IOException {
+        running.remove(fabric.address(3));
+        var body = answer(cloud.answer(List.of("checks"))).get("body");
+        assertThat(JsonSchemas.violations("checks.schema.json", body.toString())).isEmpty();
+        assertThat(body.at("/nodes")).hasSize(4);
+        assertThat(body.at("/nodes/1/current").booleanValue()).isTrue();
+        assertThat(body.at("/nodes/3/problem").textValue()).contains("does not answer");
+        assertThat(body.at("/nodes/1/silent"))
+                .as("a tunnel that nobody has looked at does not carry")
+                .hasToString("[\"node0\",\"node2\",\"node3\"]");
+        assertThat(body.at("/communities"))
+                .hasToString("{\"line\":[\"node1\",\"node2\",\"node3\"]}");
+        assertThat(answer(edge1.answer(List.of("checks"))).at("/body/nodes")).hasSize(1);
+    }
+
+    @Test
+    void whoCannotAskSaysWhyAndBlamesNobody() throws IOException {
+        var starting =
+                new DiagnosticsService(
+                        Objects.requireNonNull(boards.get(0)),
+                        changes,
+                        (_, _, _) ->
+                                CompletableFuture.failedStage(
+                                        new IllegalStateException("it is starting")),
+                        (_, _, _) -> List.of(),
+                        _ -> Optional.empty(),
+                        List::of);
+        assertThat(answer(starting.answer(List.of("checks"))).at("/body/nodes/1/problem"))
+                .hasToString("\"node1 cannot be asked: it is starting\"");
+    }
+
+    @Test
+    void whoeverHoldsOtherRecordsIsBehind() throws IOException {
+        var other = new SmallFabric("127.0.86.0/24", 4);
+        Objects.requireNonNull(boards.get(2))
+                .leave(new StatusRegistry.Decided(other.view(), other.plan(2)));
+        var body = answer(cloud.answer(List.of("checks"))).get("body");
+        assertThat(body.at("/nodes/2/current").booleanValue()).isFalse();
+    }
+
+    @Test
+    void aChangeIsFollowedToTheNodesThatItConcerns() throws IOException {
+        changes.believe(fabric.view());
+        changes.heard("former", "former");
+        changes.heard("5e1f0c3a", "former");
+        fabric.regroup(1, 2);
+        changes.believe(fabric.view());
+        for (var node : List.of(0, 1)) {
+            hold(node);
+        }
+        decide(2);
+        running.remove(fabric.address(3));
+
+        var body = answer(cloud.answer(List.of("convergence", "5e1f"))).get("body");
+        assertThat(JsonSchemas.violations("convergence.schema.json", body.toString())).isEmpty();
+        assertThat(body.at("/change/id").textValue()).isEqualTo("5e1f0c3a");
+        assertThat(body.at("/nodes").findValuesAsText("state"))
+                .containsExactly("carries", "carries", "behind", "unknown");
+        assertThat(body.at("/nodes/1/toKernelSeconds").doubleValue()).isBetween(0.0, 60.0);
+        assertThat(body.at("/sites/1/toKernel/changes").intValue()).isOne();
+
+        var behind = answer(cloud.answer(List.of("convergence"))).at("/body/nodes");
+        assertThat(behind.findValuesAsText("node")).containsExactly("node2", "node3");
+        var own = answer(edge1.answer(List.of("convergence"))).get("body");
+        assertThat(own.get("change").isNull()).isTrue();
+        assertThat(own.at("/sites/0/nodes").intValue()).isOne();
+        var unknown = answer(cloud.answer(List.of("convergence", "77")));
+        assertThat(unknown.get("status").intValue()).isEqualTo(404);
+        assertThat(unknown.at("/body/problem").textValue()).contains("5e1f0c3a, former");
+    }
+
+    /** As its guardian and its machine do. */
+    private void hold(int node) {
+        var plan = decide(node);
+        var board = Objects.requireNonNull(boards.get(node));
+        board.leave(new StatusRegistry.Machine(plan, true));
+        var tunnels = new TreeMap<String, PeerHealth>();
+        plan.peers()
+                .values()
+                .forEach(peer ->
+                        tunnels.put(
+                                peer.name(), new PeerHealth(peer.name(), Health.CARRIES, 1, null)));
+        board.leave(new StatusRegistry.Tunnels(tunnels));
+    }
+
+    private Plan decide(int node) {
+        var plan = fabric.plan(node);
+        Objects.requireNonNull(boards.get(node))
+                .leave(new StatusRegistry.Decided(fabric.view(), plan));
+        return plan;
+    }
+
+    @Test
+    void aPodAsksThePodThatAnswersProbes() throws IOException {
+        var body = answer(cloud.answer(List.of("ping", "node1", "node2", "3"))).get("body");
+        assertThat(JsonSchemas.violations("ping.schema.json", body.toString())).isEmpty();
+        assertThat(asked).containsExactly("null 10.244.2.254 3");
+        assertThat(answer(cloud.answer(List.of("ping", "node1", "node2", "21"))).at("/status"))
+                .hasToString("400");
+        assertThat(edge2.tell(fabric.address(1), "echo 10.244.1.254 3"))
+                .as("edges have nobody ask for them")
+                .isEmpty();
+    }
+
+    private static JsonNode answer(@Nullable String line) throws IOException {
+        return JSON.readTree(Objects.requireNonNull(line));
+    }
+
+    private DiagnosticsService node(int node) {
+        var board = new StatusRegistry();
+        boards.put(node, board);
+        var plan = fabric.plan(node);
+        board.leave(new StatusRegistry.Decided(fabric.view(), plan));
+        board.leave(new StatusRegistry.Machine(plan, true));
+        var inquiry =
+                new DiagnosticsService(
+                        board,
+                        node == 0 ? changes : new ChangeLog(System::nanoTime),
+                        (to, question, _) -> {
+                            if (frozen.contains(to)) {
+                                return new CompletableFuture<>();
+                            }
+                            var asked = running.get(to);
+                            var told =
+                                    asked == null
+                                            ? ""
+                                            : asked.apply(fabric.address(node), question);
+                            return told.isEmpty()
+                                    ? CompletableFuture.failedStage(new TimeoutException("silent"))
+                                    : CompletableFuture.completedStage(told);
+                        },
+                        (source, to, count) -> {
+                            echoEnds.join();
+                            asked.add(source + " " + to + " " + count);
+                            return silentPods.contains(to.toString()) ? LOST : echoes;
+                        },
+                        name -> Optional.of(name).filter("edge5"::equals).map(_ -> "revoked"),
+                        List::of);
+        running.put(fabric.address(node), inquiry::tell);
+        return inquiry;
+    }
+}

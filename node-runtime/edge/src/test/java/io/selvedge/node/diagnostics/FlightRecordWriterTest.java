@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.diagnostics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
+import static org.awaitility.Awaitility.await;
+
+import io.selvedge.model.Subject;
+import io.selvedge.node.status.FlightRecorder;
+import io.selvedge.paths.Health;
+import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.PeerHealth;
+import io.selvedge.plan.CloudPlan;
+import io.selvedge.plan.Plan;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class FlightRecordWriterTest {
+    private final AtomicLong now = new AtomicLong();
+    private final FlightRecorder recorder = new FlightRecorder(now::get);
+
+    @Test
+    void r7_whatLedToAFailureOutlastsTheOutageAndIsJoinedByTheOtherEndsOnceThatAnswers(
+            @TempDir Path data) throws IOException {
+        var answer = new AtomicReference<>("");
+        var folder = Files.createDirectories(data.resolve(FlightRecordWriter.FOLDER));
+        for (int i = 0; i < FlightRecordWriter.FILES_MAX; i++) {
+            Files.createFile(folder.resolve("20200101T0000%02d-edge9.txt".formatted(i)));
+        }
+        recorder.onFailure(
+                new FlightRecordWriter(
+                                "edge1",
+                                data,
+                                recorder,
+                                _ -> CompletableFuture.completedStage(answer.get()),
+                                Duration.ofMillis(50))
+                        ::failed);
+        recorder.see(new PeerHealth("edge2", Health.CARRIES, 0, null));
+        now.set(5_000);
+        recorder.see(new PeerHealth("edge2", Health.DEAD, 0, null));
+        IntStream.range(0, 1_000).forEach(i -> recorder.note("edge2", "try " + i));
+        Callable<String> newest =
+                () -> {
+                    try (var files = Files.list(folder)) {
+                        return Files.readString(
+                                files.filter(file -> file.toString().endsWith(".txt"))
+                                        .max(Comparator.naturalOrder())
+                                        .orElseThrow());
+                    }
+                };
+
+        await().until(newest, text -> text.contains("edge2 could not be asked yet"));
+        answer.set("2500 path: \u001b[2Jnone\nno line of a flight");
+        var text = await().until(newest, said -> said.contains("path:"));
+
+        assertThat(text)
+                .containsSubsequence(
+                        "edge1  probes: carries",
+                        "edge2  path:  [2Jnone",
+                        "edge1  probes: dead",
+                        "try 999")
+                .doesNotContain("try 500", "no line", "asked yet");
+        assertThat(folder.toFile().list()).hasSize(FlightRecordWriter.FILES_MAX);
+    }
+
+    @Test
+    void r7_aTunnelThatTheOtherEndRemovedFirstHasNotFailed(@TempDir Path data) {
+        var flights =
+                new FlightRecordWriter(
+                        "edge1",
+                        data,
+                        recorder,
+                        _ -> CompletableFuture.completedStage("0 path: none"),
+                        Duration.ofMillis(50));
+        fall("removed");
+        recorder.see(
+                withoutPeers(), new ObservedPaths(List.of(), List.of(), new TreeSet<>()), Map.of());
+        fall("fallen");
+
+        flights.failed("removed");
+        flights.failed("fallen");
+
+        var folder = data.resolve(FlightRecordWriter.FOLDER).toFile();
+        await().during(Duration.ofMillis(300))
+                .untilAsserted(() ->
+                        assertThat(folder.list()).singleElement(STRING).endsWith("-fallen.txt"));
+    }
+
+    private void fall(String peer) {
+        recorder.see(new PeerHealth(peer, Health.CARRIES, 0, null));
+        recorder.see(new PeerHealth(peer, Health.DEAD, 0, null));
+    }
+
+    private static Plan withoutPeers() {
+        return new Plan(
+                new Subject("beijing", "edge1"),
+                null,
+                new TreeMap<>(),
+                new TreeMap<>(),
+                new TreeMap<>(),
+                new TreeMap<>(),
+                new TreeMap<>(),
+                new TreeMap<>(),
+                CloudPlan.NONE);
+    }
+}

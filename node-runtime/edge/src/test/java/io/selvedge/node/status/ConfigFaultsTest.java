@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.node.testing.SmallFabric;
+import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.Planner;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class ConfigFaultsTest {
+    private static final HostConfig WITHOUT_IPV6 =
+            new HostConfig(
+                    "ipsec0",
+                    "ipsec1",
+                    "selvedge0",
+                    "cni0",
+                    7946,
+                    7948,
+                    2551,
+                    0,
+                    false,
+                    false,
+                    List.of());
+
+    @Test
+    void aMachineWithoutIpv6SaysThatItHasNoPlaceInAFabricOfIt() {
+        var faults = new Faults();
+        var told = new ConfigFaults(faults);
+        var fabric = new SmallFabric("fd71::/64", 1);
+        var without = Planner.plan(SmallFabric.subject(1), fabric.view(), WITHOUT_IPV6);
+        told.ofAddress(fabric.view(), without);
+        assertThat(faults.standing().get("address")).contains("no IPv6", "disable_ipv6=0");
+        told.ofAddress(fabric.view(), fabric.plan(1));
+        assertThat(faults.standing()).isEmpty();
+    }
+}
