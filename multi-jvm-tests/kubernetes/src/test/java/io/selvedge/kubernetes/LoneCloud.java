@@ -81,7 +81,7 @@ final class LoneCloud implements AutoCloseable {
                                                 CompletableFuture.failedStage(
                                                         new TimeoutException()),
                                         Map::of,
-                                        _ -> null,
+                                        _ -> "{\"status\":503}",
                                         (_, _) -> {},
                                         writer ->
                                                 CompletableFuture.completedStage(

@@ -10,12 +10,18 @@ import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.actors.audit.FabricTopology;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.model.DidYouMean;
+import io.selvedge.node.diagnostics.DiagnosticsRequest;
+import io.selvedge.node.diagnostics.DiagnosticsRequest.Checks;
+import io.selvedge.node.diagnostics.DiagnosticsRequest.Convergence;
+import io.selvedge.node.diagnostics.DiagnosticsRequest.Explain;
+import io.selvedge.node.diagnostics.DiagnosticsRequest.Ping;
+import io.selvedge.node.diagnostics.DiagnosticsRequest.Resolve;
+import io.selvedge.node.diagnostics.DiagnosticsRequest.Service;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
@@ -37,17 +43,17 @@ public final class AuditApi {
     private final AuditTrail trail;
     private final InstantSource clock;
     private final Supplier<LiveStatus> present;
-    private final Function<List<String>, @Nullable String> inquiry;
+    private final Function<DiagnosticsRequest, String> inquiry;
 
     /**
      * @param present asked on many threads, as the next
-     * @param inquiry answers a question about nodes and its parameters, as a line does
+     * @param inquiry answers a diagnostic request with JSON; may block while nodes are queried
      */
     public AuditApi(
             AuditTrail trail,
             InstantSource clock,
             Supplier<LiveStatus> present,
-            Function<List<String>, @Nullable String> inquiry) {
+            Function<DiagnosticsRequest, String> inquiry) {
         this.trail = trail;
         this.clock = clock;
         this.present = present;
@@ -93,27 +99,27 @@ public final class AuditApi {
                                                         : LiveStatus.UNKNOWN));
                 case "/v1/topology" ->
                         standing(asked, status -> ApiJson.of(FabricTopology.of(status)));
-                case "/v1/checks" ->
-                        asked.text("within") == null
-                                ? inquire(asked, "checks")
-                                : inquire(asked, "checks", "within");
+                case "/v1/checks" -> inquire(new Checks(timeout(asked.allow("within"))));
                 case "/v1/convergence" ->
-                        asked.text("change") == null
-                                ? inquire(asked, "convergence")
-                                : inquire(asked, "convergence", "change");
-                case "/v1/explain" ->
-                        asked.text("within") == null
-                                ? inquire(asked, "explain", "from", "to")
-                                : inquire(asked, "explain", "from", "to", "within");
-                case "/v1/service" ->
-                        asked.text("from") == null
-                                ? inquire(asked, "service", "name")
-                                : inquire(asked, "service", "name", "from");
-                case "/v1/resolve" ->
-                        asked.text("from") == null
-                                ? inquire(asked, "resolve", "name", "type")
-                                : inquire(asked, "resolve", "name", "type", "from");
-                case "/v1/ping" -> inquire(asked, "ping", "from", "to", "count");
+                        inquire(new Convergence(asked.allow("change").optional("change")));
+                case "/v1/explain" -> {
+                    var from = asked.allow("from", "to", "within").required("from");
+                    yield inquire(new Explain(from, asked.required("to"), timeout(asked)));
+                }
+                case "/v1/service" -> {
+                    var name = asked.allow("name", "from").required("name");
+                    yield inquire(new Service(name, asked.optional("from")));
+                }
+                case "/v1/resolve" -> {
+                    var name = asked.allow("name", "type", "from").required("name");
+                    yield inquire(new Resolve(name, asked.required("type"), asked.optional("from")));
+                }
+                case "/v1/ping" -> {
+                    var from = asked.allow("from", "to", "count").required("from");
+                    var to = asked.required("to");
+                    int count = DiagnosticsRequest.parseCount(asked.required("count"));
+                    yield inquire(new Ping(from, to, count));
+                }
                 case "/v1/openapi.json" -> {
                     asked.allow();
                     yield Answer.ok(ApiJson.parse(description()));
@@ -130,13 +136,12 @@ public final class AuditApi {
         }
     }
 
-    private Answer inquire(RequestUri asked, String question, String... parameters) {
-        asked.allow(parameters);
-        var words = new ArrayList<>(List.of(question));
-        for (var parameter : parameters) {
-            words.add(asked.required(parameter));
-        }
-        return Answer.parse(Objects.requireNonNull(inquiry.apply(words)));
+    private Answer inquire(DiagnosticsRequest request) {
+        return Answer.parse(inquiry.apply(request));
+    }
+
+    private static @Nullable Duration timeout(RequestUri uri) {
+        return DiagnosticsRequest.parseTimeout(uri.optional("within"));
     }
 
     private Answer standing(RequestUri asked, Function<FabricStatus, JsonNode> view) {

@@ -42,17 +42,24 @@ record RequestUri(String path, Map<String, String> parameters) {
         return new RequestUri(uri.getPath() == null ? "" : uri.getPath(), parameters);
     }
 
-    void allow(String... names) {
+    /** Rejects all other parameters, and returns this URI. */
+    RequestUri allow(String... names) {
         for (var name : parameters.keySet()) {
             if (!List.of(names).contains(name)) {
                 throw new IllegalArgumentException(
                         "'%s' is no parameter of %s; see /v1/openapi.json".formatted(name, path));
             }
         }
+        return this;
     }
 
     @Nullable String text(String name) {
         return parameters.get(name);
+    }
+
+    /** Returns null if the parameter is absent, and otherwise validates it as a required one. */
+    @Nullable String optional(String name) {
+        return parameters.containsKey(name) ? required(name) : null;
     }
 
     String required(String name) {

@@ -24,6 +24,7 @@ import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.NodeAuthority;
 import io.selvedge.node.RecordLookup;
+import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.report.ReportSink;
 import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
@@ -124,7 +125,7 @@ public final class CloudAuthority implements NodeAuthority {
             TlsStores stores,
             Predicate<X509Certificate> mayAsk,
             Supplier<Map<String, Instant>> seen,
-            Function<List<String>, @Nullable String> inquiry,
+            Function<DiagnosticsRequest, String> inquiry,
             Wishes wishes) {}
 
     /**

@@ -53,7 +53,7 @@ public final class CloudCdsTraining {
                         place.stores(),
                         _ -> false,
                         Map::of,
-                        _ -> null,
+                        _ -> "{\"status\":503}",
                         (_, _) -> {});
         return CloudAuthority.open(
                 new CloudAuthority.Parts(

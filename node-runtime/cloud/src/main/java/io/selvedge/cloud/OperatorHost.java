@@ -11,13 +11,13 @@ import io.selvedge.kube.status.NodePollResult;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.node.NodeAuthority;
+import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -75,8 +75,7 @@ record OperatorHost(
 
     @Override
     public Map<String, NodePollResult.Told> ask() {
-        return Optional.ofNullable(host.inquiry().apply(List.of("checks")))
-                .flatMap(NodePollResult::parse)
+        return NodePollResult.parse(host.inquiry().apply(new DiagnosticsRequest.Checks(null)))
                 .map(NodePollResult::nodes)
                 .orElseGet(TreeMap::new);
     }

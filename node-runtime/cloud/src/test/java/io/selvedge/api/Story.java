@@ -13,6 +13,7 @@ import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.model.Cause;
 import io.selvedge.model.Hlc;
+import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -61,10 +62,10 @@ public final class Story {
      * What a node answers for the API: two that do not reach each other, and are far apart, and a
      * third that is silent.
      */
-    public static String inquired(List<String> question) {
-        return switch (question.getFirst()) {
-            case "explain" -> explained(question.get(1), question.get(2));
-            case "checks" ->
+    public static String inquired(DiagnosticsRequest question) {
+        return switch (question) {
+            case DiagnosticsRequest.Explain(var from, var to, _) -> explained(from, to);
+            case DiagnosticsRequest.Checks _ ->
                     """
                     {"status":200,"body":{"nodes":[
                     {"node":"edge1","current":true,"health":"carries","carrying":2,"tunnels":2,
@@ -75,19 +76,19 @@ public final class Story {
                     "silent":[],"wrong":[],"weak":[],"problem":"edge3 does not answer"}],
                     "communities":{"line-1":["edge1","edge2"]}}}
                     """;
-            case "service" ->
+            case DiagnosticsRequest.Service _ ->
 """
 {"status":200,"body":{"service":"shop/till","from":"edge1","version":"1.42","podSource":"the runtime","notes":[],
  "ports":[{"at":"10.96.7.7:80/TCP","rule":"site","more":0,"endpoints":[{"pod":"till-0","node":"edge2",
  "address":"10.244.2.7:8080","verdict":"chosen","why":"by a tunnel, within 4 ms","since":""}]}]}}
 """;
-            case "resolve" ->
+            case DiagnosticsRequest.Resolve _ ->
 """
 {"status":200,"body":{"from":"edge1","name":"till.shop.svc.global.","type":"A","rcode":"NOERROR","origin":"zone","rule":"nearest first",
  "records":[{"name":"till.shop.svc.global.","type":"A","value":"10.244.2.7","ttl":30}],"more":0,"notes":[],
  "endpoints":[{"pod":"till-0","node":"edge2","address":"10.244.2.7","verdict":"listed","why":"ready; of this site"}]}}
 """;
-            case "convergence" -> converging(question.size() > 1);
+            case DiagnosticsRequest.Convergence(var change) -> converging(change != null);
             default ->
                     """
                     {"status":200,"body":{"from":"edge1","to":"edge2","address":"10.244.2.254",

@@ -2,11 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node;
 
-import io.selvedge.node.cluster.ClusterJoinGate;
-import io.selvedge.node.cluster.ReachedPeers;
-import io.selvedge.node.diagnostics.ChangeLog;
-import io.selvedge.node.diagnostics.DiagnosticsService;
-
 import akka.actor.typed.ActorRef;
 import io.selvedge.driver.Commands;
 import io.selvedge.driver.ip.StalledConnections;
@@ -21,7 +16,11 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
+import io.selvedge.node.cluster.ClusterJoinGate;
+import io.selvedge.node.cluster.ReachedPeers;
 import io.selvedge.node.core.NodeInput;
+import io.selvedge.node.diagnostics.ChangeLog;
+import io.selvedge.node.diagnostics.DiagnosticsService;
 import io.selvedge.node.renewal.OwnCertificate;
 import io.selvedge.node.renewal.Renewal;
 import io.selvedge.node.report.ReportSink;
@@ -273,7 +272,7 @@ final class ClusterStarter implements AutoCloseable {
                 this::deliver,
                 this::seen,
                 inquiry::answer,
-                changes,
+                changes::heard,
                 writer -> {
                     var answer = new CompletableFuture<List<SignedRecord>>();
                     guardian.tell(new NodeGuardian.Give(writer, answer));

@@ -5,6 +5,7 @@ package io.selvedge.node;
 import io.selvedge.membership.ClusterComponent;
 import io.selvedge.membership.ClusterSettings;
 import io.selvedge.model.IpAddress;
+import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.report.ReportSink;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;
@@ -72,8 +73,7 @@ public interface NodeAuthority extends AutoCloseable {
      *
      * @param believed of the records that the node holds now; on many threads
      * @param seen when nodes last answered this one, by name; on many threads
-     * @param inquiry answers a question and its parameters as the API does, or gives null when it
-     *     is not about nodes; may wait for them
+     * @param inquiry answers a diagnostic request with JSON; may block while nodes are queried
      * @param wishes told of what is wanted, where manifests are read
      * @param held what the node's fabric plane holds of the authority's
      * @param publish told what the entities here publish; does not wait
@@ -84,7 +84,7 @@ public interface NodeAuthority extends AutoCloseable {
             Faults faults,
             Courier courier,
             Supplier<Map<String, Instant>> seen,
-            Function<List<String>, @Nullable String> inquiry,
+            Function<DiagnosticsRequest, String> inquiry,
             Wishes wishes,
             RecordLookup held,
             Consumer<List<SignedRecord>> publish) {}

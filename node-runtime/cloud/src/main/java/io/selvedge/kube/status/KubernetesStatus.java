@@ -10,6 +10,7 @@ import io.selvedge.kube.watch.ApiAccess;
 import io.selvedge.kube.watch.IntentKind;
 import io.selvedge.kube.watch.ObjectListener;
 import io.selvedge.model.Backoff;
+import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.status.SteadyClock;
 import java.io.IOException;
 import java.net.HttpURLConnection;
@@ -79,7 +80,7 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
      * @param seen when nodes last answered a probe, by name
      */
     public record Nodes(
-            Function<List<String>, @Nullable String> inquiry,
+            Function<DiagnosticsRequest, String> inquiry,
             Supplier<Map<String, Instant>> seen) {}
 
     private KubernetesStatus(ApiAccess access, Nodes nodes) {
@@ -195,8 +196,8 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
             trouble = null;
             return now().plus(calm.max());
         }
-        var answer = nodes.inquiry().apply(List.of("checks"));
-        var asked = answer == null ? null : NodePollResult.parse(answer).orElse(null);
+        var answer = nodes.inquiry().apply(new DiagnosticsRequest.Checks(null));
+        var asked = NodePollResult.parse(answer).orElse(null);
         var shown = Map.copyOf(objects);
         var assessment = new StatusCalculator(intent.refused(refused), shown.keySet(), asked);
         var found = due.of(shown.values(), assessment::of, now(), date());

@@ -2,8 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
-import io.selvedge.node.NodeAuthority;
-
 import io.selvedge.replication.trust.View;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -18,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * The last changes of what is wanted, and what the authority made of each: on the cloud node that
  * reads the manifests, since it began to. Thread-safe.
  */
-public final class ChangeLog implements NodeAuthority.Wishes {
+public final class ChangeLog {
     static final int KEPT = 16;
 
     /** Of a large fabric fewer changes are kept, for each takes views of all its nodes. */
@@ -59,7 +57,12 @@ public final class ChangeLog implements NodeAuthority.Wishes {
         }
     }
 
-    @Override
+    /**
+     * Records the progress of the authority. An ID is null until the authority has such a change.
+     *
+     * @param coming the ID of the change that the authority is applying
+     * @param fulfilled the ID of the last change that the authority applied completely
+     */
     public synchronized void heard(@Nullable String coming, @Nullable String fulfilled) {
         var believed = latest;
         var last = changes.peekLast();

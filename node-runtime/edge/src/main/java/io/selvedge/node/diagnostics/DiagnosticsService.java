@@ -2,8 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
-import static io.selvedge.node.diagnostics.PairDiagnostics.WAY;
-
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.explain.Explainer;
 import io.selvedge.explain.GrantDigest;
@@ -11,6 +9,20 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
+import io.selvedge.node.diagnostics.DiagnosticsRequest.Checks;
+import io.selvedge.node.diagnostics.DiagnosticsRequest.Convergence;
+import io.selvedge.node.diagnostics.DiagnosticsRequest.Explain;
+import io.selvedge.node.diagnostics.DiagnosticsRequest.Ping;
+import io.selvedge.node.diagnostics.DiagnosticsRequest.Queries;
+import io.selvedge.node.diagnostics.DiagnosticsRequest.Resolve;
+import io.selvedge.node.diagnostics.DiagnosticsRequest.Service;
+import io.selvedge.node.diagnostics.PeerRequest.Applied;
+import io.selvedge.node.diagnostics.PeerRequest.Check;
+import io.selvedge.node.diagnostics.PeerRequest.Echo;
+import io.selvedge.node.diagnostics.PeerRequest.Endpoints;
+import io.selvedge.node.diagnostics.PeerRequest.FlightRecord;
+import io.selvedge.node.diagnostics.PeerRequest.Lookup;
+import io.selvedge.node.diagnostics.PeerRequest.Path;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.StatusRegistry.Decided;
 import io.selvedge.paths.PeerPath;
@@ -36,12 +48,6 @@ import org.jspecify.annotations.Nullable;
  * seconds at most.
  */
 public final class DiagnosticsService {
-
-    private static final String CHECK = "check";
-    private static final String LANDED = "landed";
-
-    static final String ECHO = "echo";
-
     private final StatusRegistry board;
     private final RemoteNodeClient others;
     private final Pings pings;
@@ -51,8 +57,8 @@ public final class DiagnosticsService {
     private final NodeQueryRouter viewpoints;
 
     /**
-     * @param absent as {@link NodeAuthority#absent}
-     * @param problems as {@link NodeAuthority#problems}
+     * @param absent as {@code NodeAuthority.absent}
+     * @param problems as {@code NodeAuthority.problems}
      */
     public DiagnosticsService(
             StatusRegistry board,
@@ -73,7 +79,7 @@ public final class DiagnosticsService {
 
     /** The way to other nodes: what they {@link #tell}. */
     @FunctionalInterface
-    interface Others {
+    public interface Others {
         /**
          * Asks one.
          *
@@ -101,32 +107,36 @@ public final class DiagnosticsService {
         }
     }
 
-    /** Answers a question and its parameters; null when it is none of these. */
+    /** Answers the words of a line on the node's socket; null if they are no diagnostic request. */
     public @Nullable String answer(List<String> words) {
+        DiagnosticsRequest request;
         try {
+            request = DiagnosticsRequest.parse(words);
+        } catch (IllegalArgumentException invalid) {
+            return answer(400, Map.of("problem", String.valueOf(invalid.getMessage())));
+        }
+        return request == null ? null : answer(request);
+    }
+
+    /** Answers a request with a JSON document, and may block while other nodes are queried. */
+    public String answer(DiagnosticsRequest request) {
+        try {
+            var decided = decided();
             var body =
-                    switch (shape(words)) {
-                        case "explain 2", "explain 3" ->
-                                pairs.explain(
-                                        decided(), words.get(1), words.get(2), glance(words, 3));
-                        case "checks 0", "checks 1" -> checks(decided(), glance(words, 1));
-                        case "convergence 0" -> convergence(decided(), null);
-                        case "convergence 1" -> convergence(decided(), words.get(1));
-                        case "service 1" -> viewpoints.service(decided(), words.get(1), null);
-                        case "service 2" ->
-                                viewpoints.service(decided(), words.get(1), words.get(2));
-                        case "resolve 2" ->
-                                viewpoints.resolve(decided(), words.get(1), words.get(2), null);
-                        case "resolve 3" ->
-                                viewpoints.resolve(
-                                        decided(), words.get(1), words.get(2), words.get(3));
-                        case "queries 1" ->
-                                new DnsDiagnostics(board, decided().view()).queries(words.get(1));
-                        case "ping 3" ->
-                                pings.ping(decided(), words.get(1), words.get(2), words.get(3));
-                        default -> null;
+                    switch (request) {
+                        case Explain(var from, var to, var within) ->
+                                pairs.explain(decided, from, to, new QueryDeadline(within));
+                        case Checks(var within) -> checks(decided, new QueryDeadline(within));
+                        case Convergence(var change) -> convergence(decided, change);
+                        case Service(var name, var from) -> viewpoints.service(decided, name, from);
+                        case Resolve(var name, var type, var from) ->
+                                viewpoints.resolve(decided, name, type, from);
+                        case Queries(var from) ->
+                                new DnsDiagnostics(board, decided.view()).queries(from);
+                        case Ping(var from, var to, var count) ->
+                                pings.ping(decided, from, to, count);
                     };
-            return body == null ? null : answer(200, body);
+            return answer(200, body);
         } catch (Problem problem) {
             return answer(problem.status, Map.of("problem", String.valueOf(problem.getMessage())));
         }
@@ -142,31 +152,26 @@ public final class DiagnosticsService {
         if (decided == null || who == null) {
             return "";
         }
-        if (question.equals(FlightRecordWriter.QUESTION)) {
-            return FlightRecordWriter.answer(board.flights().of(name(decided, who)));
-        }
-        var words = List.of(question.split(" ", -1));
-        boolean cloud = isCloud(decided, who);
-        var self = decided.plan().self();
-        if (!cloud && !question.equals(WAY + " " + who)) {
+        var request = PeerRequest.parse(question);
+        // An edge may query only its own tunnel to this node.
+        if (request == null
+                || !(isCloud(decided, who)
+                        || request instanceof FlightRecord
+                        || request.equals(new Path(who.toString())))) {
             return "";
         }
-        return switch (shape(words)) {
-            case WAY + " 1" ->
-                    words.get(1).equals(self.toString())
-                            ? ""
-                            : json(pairs.own(decided, words.get(1)).fields());
-            case CHECK + " 1" ->
-                    json(
-                            NodeCheckResult.own(name(decided, self), board, decided, words.get(1))
-                                    .fields());
-            case LANDED + " 0" -> json(ApplyTimes.own(board).fields(System.nanoTime()));
-            case NodeQueryRouter.SERVICE + " 1" ->
-                    json(ServiceDiagnostics.own(board, decided.view(), words.get(1)));
-            case NodeQueryRouter.RESOLVE + " 2" ->
-                    json(viewpoints.resolved(decided, words.get(1), words.get(2)));
-            case ECHO + " 2" -> json(pings.echo(decided, words.get(1), words.get(2)));
-            default -> "";
+        var self = decided.plan().self();
+        return switch (request) {
+            case Path(var to) ->
+                    to.equals(self.toString()) ? "" : json(pairs.own(decided, to).fields());
+            case Check(var revision) ->
+                    json(NodeCheckResult.own(name(decided, self), board, decided, revision).fields());
+            case Applied() -> json(ApplyTimes.own(board).fields(System.nanoTime()));
+            case FlightRecord() -> FlightRecordWriter.answer(board.flights().of(name(decided, who)));
+            case Endpoints(var service) ->
+                    json(ServiceDiagnostics.own(board, decided.view(), service));
+            case Lookup(var name, var type) -> json(viewpoints.resolved(decided, name, type));
+            case Echo echo -> json(pings.echo(decided, echo));
         };
     }
 
@@ -181,17 +186,8 @@ public final class DiagnosticsService {
                 : others.way()
                         .ask(
                                 grant(decided, node).fabricAddress(),
-                                FlightRecordWriter.QUESTION,
+                                new FlightRecord().line(),
                                 Duration.ofSeconds(4));
-    }
-
-    private static QueryDeadline glance(List<String> words, int at) {
-        return at < words.size() ? QueryDeadline.within(words.get(at)) : QueryDeadline.patient();
-    }
-
-    /** A question's first word, and how many parameters follow. */
-    private static String shape(List<String> words) {
-        return words.getFirst() + " " + (words.size() - 1);
     }
 
     /** By {@code checks.schema.json}. */
@@ -224,7 +220,7 @@ public final class DiagnosticsService {
         var nodes =
                 others.each(
                         decided,
-                        QueryDeadline.patient(),
+                        new QueryDeadline(null),
                         node ->
                                 check(decided, node)
                                         .thenCombine(
@@ -262,7 +258,7 @@ public final class DiagnosticsService {
                 : others.ask(
                         decided,
                         node,
-                        LANDED,
+                        new Applied(),
                         told -> ApplyTimes.of(told, System.nanoTime()),
                         _ -> ApplyTimes.UNTOLD);
     }
@@ -276,7 +272,7 @@ public final class DiagnosticsService {
                 : others.ask(
                         decided,
                         node,
-                        CHECK + " " + revision,
+                        new Check(revision),
                         told -> NodeCheckResult.of(name, told),
                         why -> NodeCheckResult.silent(name, name + " " + why));
     }

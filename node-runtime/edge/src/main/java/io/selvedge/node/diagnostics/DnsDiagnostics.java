@@ -93,12 +93,8 @@ record DnsDiagnostics(StatusRegistry board, View view) {
     }
 
     /** From a number on. */
-    Map<String, @Nullable Object> queries(String from) {
-        if (!from.matches("[0-9]{1,18}")) {
-            throw new DiagnosticsService.Problem(
-                    400, "'%s' is not the number of a query".formatted(from));
-        }
-        var entries = await(served().server().log(Long.parseLong(from)));
+    Map<String, @Nullable Object> queries(long from) {
+        var entries = await(served().server().log(from));
         return Map.of("queries", entries.stream().map(DnsDiagnostics::query).toList());
     }
 

@@ -33,9 +33,6 @@ public final class FlightRecordWriter {
     /** Below the node's data directory. */
     public static final String FOLDER = "flights";
 
-    /** The question for the other end. */
-    static final String QUESTION = "flight";
-
     static final int FILES_MAX = 32;
 
     private static final Logger LOG = LoggerFactory.getLogger(FlightRecordWriter.class);
@@ -62,7 +59,7 @@ public final class FlightRecordWriter {
     private record Line(Instant at, String node, String says) {}
 
     /**
-     * @param ask gives what a peer, by its name, answers to {@link #QUESTION}
+     * @param ask gives what a peer, by its name, answers to {@link PeerRequest.FlightRecord}
      * @param pause after a failure, for its reason to be found, and between two questions
      */
     public FlightRecordWriter(
@@ -78,7 +75,7 @@ public final class FlightRecordWriter {
         this.pause = pause;
     }
 
-    /** What a node answers to {@link #QUESTION}: ages, so that no two clocks have to agree. */
+    /** What a node answers to {@link PeerRequest.FlightRecord}: ages, so that no two clocks have to agree. */
     static String answer(List<FlightRecorder.Note> notes) {
         return notes.stream()
                 .map(note -> note.age() + " " + note.says().replace('\n', ' '))

@@ -15,9 +15,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Services and names as one node has them: this one, or another that is asked. Thread-safe. */
 record NodeQueryRouter(StatusRegistry board, RemoteNodeClient others, NodeNameResolver meant) {
-    static final String SERVICE = "service";
-    static final String RESOLVE = "resolve";
-
     /** By {@code service.schema.json}; from this node unless another, or a pod, is named. */
     Map<String, @Nullable Object> service(Decided decided, String text, @Nullable String from) {
         var service = ServiceDiagnostics.meant(board.serving().services(), text);
@@ -27,7 +24,7 @@ record NodeQueryRouter(StatusRegistry board, RemoteNodeClient others, NodeNameRe
                 account(
                         decided,
                         from,
-                        SERVICE + " " + service,
+                        new PeerRequest.Endpoints(service),
                         () -> ServiceDiagnostics.own(board, decided.view(), service),
                         ServiceDiagnostics::of));
         return body;
@@ -40,7 +37,7 @@ record NodeQueryRouter(StatusRegistry board, RemoteNodeClient others, NodeNameRe
         return account(
                 decided,
                 from,
-                String.join(" ", RESOLVE, name, type),
+                new PeerRequest.Lookup(name, type),
                 () -> new DnsDiagnostics(board, decided.view()).resolve(name, type),
                 DnsDiagnostics::of);
     }
@@ -57,7 +54,7 @@ record NodeQueryRouter(StatusRegistry board, RemoteNodeClient others, NodeNameRe
     private Map<String, @Nullable Object> account(
             Decided decided,
             @Nullable String from,
-            String question,
+            PeerRequest question,
             Supplier<Map<String, @Nullable Object>> own,
             Function<UntrustedReply, Map<String, @Nullable Object>> told) {
         var self = decided.plan().self();

@@ -29,8 +29,6 @@ import org.jspecify.annotations.Nullable;
 /** Joins what both ends, the records and an echo say of the way between two nodes. Thread-safe. */
 record PairDiagnostics(
         StatusRegistry board, RemoteNodeClient others, Pings pings, NodeNameResolver meant) {
-    static final String WAY = "way";
-
     /** For an echo that is all but sure to get lost. */
     private static final Duration HOPELESS = Duration.ofMillis(100);
 
@@ -152,7 +150,7 @@ record PairDiagnostics(
                 : others.ask(
                         decided,
                         from,
-                        WAY + " " + asked,
+                        new PeerRequest.Path(asked.toString()),
                         told -> PathExplanation.of(begin, end, told),
                         silent);
     }

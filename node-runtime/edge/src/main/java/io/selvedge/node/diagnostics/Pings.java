@@ -8,6 +8,7 @@ import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
 import io.selvedge.node.diagnostics.DiagnosticsService.Problem;
+import io.selvedge.node.diagnostics.PeerRequest.Echo;
 import io.selvedge.node.status.StatusRegistry.Decided;
 import java.io.IOException;
 import java.util.HashMap;
@@ -23,10 +24,9 @@ import org.jspecify.annotations.Nullable;
 final class Pings {
     private static final String PROBLEM = "problem";
     private static final String MILLISECONDS = "milliseconds";
-    private static final int COUNT_MAX = 20;
 
     /** The first answer tells, and one that got lost says nothing yet. */
-    private static final List<String> LOOKS = List.of("1", "2");
+    private static final List<Integer> LOOKS = List.of(1, 2);
 
     private final RemoteNodeClient others;
     private final DiagnosticsService.Pods pods;
@@ -44,12 +44,9 @@ final class Pings {
     }
 
     /** By {@code ping.schema.json}. */
-    Map<String, @Nullable Object> ping(Decided decided, String from, String to, String count) {
+    Map<String, @Nullable Object> ping(Decided decided, String from, String to, int count) {
         var one = meant.node(decided, from);
         var other = meant.node(decided, to);
-        if (!count.matches("[1-9]\\d?") || Integer.parseInt(count) > COUNT_MAX) {
-            throw new Problem(400, "count is '%s', not 1 to %d".formatted(count, COUNT_MAX));
-        }
         var self = decided.plan().self();
         if (!one.equals(self) && !DiagnosticsService.isCloud(decided, self)) {
             throw new Problem(
@@ -59,7 +56,7 @@ final class Pings {
         }
         var named = Explainer.address(to);
         var target = named == null ? target(decided, one, other) : named;
-        var told = ask(decided, one, target, count);
+        var told = ask(decided, one, new Echo(target, count));
         if (!told.text(PROBLEM).isEmpty()) {
             throw new Problem(503, told.text(PROBLEM));
         }
@@ -98,7 +95,7 @@ final class Pings {
             return Optional.empty();
         }
         for (var look : LOOKS) {
-            var told = ask(decided, from, target, look);
+            var told = ask(decided, from, new Echo(target, look));
             if (!told.text(PROBLEM).isEmpty()) {
                 return Optional.empty();
             }
@@ -110,37 +107,34 @@ final class Pings {
     }
 
     /** What this node tells who has it ask. */
-    Map<String, Object> echo(Decided decided, String to, String count) {
+    Map<String, Object> echo(Decided decided, Echo request) {
         var own = DiagnosticsService.grant(decided, decided.plan().self());
-        var address = Explainer.address(to);
-        if (!count.matches("[1-9]\\d?")
-                || address == null
-                || (Explainer.find(decided.view(), to) == null
-                        && cloud(decided).pods().stream()
-                                .noneMatch(pods -> pods.contains(address)))) {
+        var address = request.to();
+        if (Explainer.find(decided.view(), address.toString()) == null
+                && cloud(decided).pods().stream().noneMatch(pods -> pods.contains(address))) {
             return Map.of(
                     PROBLEM,
                     "%s knows nobody at %s: the two nodes share no Community"
-                            .formatted(own.name(), to));
+                            .formatted(own.name(), address));
         }
         try {
             var source =
                     own.podCidrs().isEmpty() || cloud(decided).attaches(own)
                             ? Cidr.gatewayFor(address, own.podCidrs()).orElse(own.fabricAddress())
                             : null;
-            return Map.of(MILLISECONDS, pods.echo(source, address, Integer.parseInt(count)));
+            return Map.of(MILLISECONDS, pods.echo(source, address, request.count()));
         } catch (IOException failed) {
             return Map.of(PROBLEM, own.name() + " cannot ask: " + failed.getMessage());
         }
     }
 
-    private UntrustedReply ask(Decided decided, Subject from, IpAddress to, String count) {
+    private UntrustedReply ask(Decided decided, Subject from, Echo request) {
         return from.equals(decided.plan().self())
-                ? new UntrustedReply(echo(decided, to.toString(), count))
+                ? new UntrustedReply(echo(decided, request))
                 : others.ask(
                                 decided,
                                 from,
-                                "%s %s %s".formatted(DiagnosticsService.ECHO, to, count),
+                                request,
                                 answer -> answer,
                                 why ->
                                         new UntrustedReply(

@@ -2,41 +2,27 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
-import io.selvedge.node.diagnostics.DiagnosticsService.Problem;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * How long one question waits for what others have to add, and what had not come by then. Owned by
  * one thread.
  */
 final class QueryDeadline {
-    private static final int MILLIS_MAX = 9_999;
-
     private final long begun = System.nanoTime();
     private final long nanos;
     private final TreeSet<String> awaited = new TreeSet<>();
 
-    private QueryDeadline(long nanos) {
-        this.nanos = nanos;
-    }
-
-    /** Until each has answered, or is given up. */
-    static QueryDeadline patient() {
-        return new QueryDeadline(TimeUnit.DAYS.toNanos(1));
-    }
-
-    /** From now on; a {@link Problem} for what is no such number. */
-    static QueryDeadline within(String millis) {
-        if (!millis.matches("\\d{1,9}") || Integer.parseInt(millis) > MILLIS_MAX) {
-            throw new Problem(
-                    400, "within is '%s', not 0 to %d milliseconds".formatted(millis, MILLIS_MAX));
-        }
-        return new QueryDeadline(TimeUnit.MILLISECONDS.toNanos(Integer.parseInt(millis)));
+    /** Starts the deadline now. Without a timeout, only the timeouts of the single queries apply. */
+    QueryDeadline(@Nullable Duration timeout) {
+        this.nanos = timeout == null ? TimeUnit.DAYS.toNanos(1) : timeout.toNanos();
     }
 
     long nanosLeft() {

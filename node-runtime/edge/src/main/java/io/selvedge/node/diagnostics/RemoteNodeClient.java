@@ -73,7 +73,7 @@ record RemoteNodeClient(StatusRegistry board, Others way) {
     <T> CompletionStage<T> ask(
             Decided decided,
             Subject node,
-            String question,
+            PeerRequest question,
             Function<UntrustedReply, T> answer,
             Function<String, T> silent) {
         var grant = DiagnosticsService.grant(decided, node);
@@ -84,10 +84,10 @@ record RemoteNodeClient(StatusRegistry board, Others way) {
         var health = board.tunnels().health().get(grant.name());
         boolean carries = health != null && health.health() == Health.CARRIES;
         var patience =
-                question.startsWith(DiagnosticsService.ECHO)
+                question instanceof PeerRequest.Echo
                         ? PATIENCE.multipliedBy(4)
                         : carries ? PATIENCE.multipliedBy(2) : PATIENCE;
-        return way.ask(grant.fabricAddress(), question, patience)
+        return way.ask(grant.fabricAddress(), question.line(), patience)
                 .thenApply(UntrustedReply::parse)
                 .thenApply(answer)
                 .exceptionally(why ->

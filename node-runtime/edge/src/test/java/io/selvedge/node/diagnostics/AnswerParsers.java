@@ -7,6 +7,7 @@ public final class AnswerParsers {
     private AnswerParsers() {}
 
     public static void read(String answer) {
+        var _ = PeerRequest.parse(answer);
         var told = UntrustedReply.parse(answer);
         NodeCheckResult.of("a", told).fields();
         ApplyTimes.of(told, 0).fields(0);
