@@ -18,6 +18,15 @@
   <dependencies>
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-javalite</artifactId></dependency>
     <dependency><groupId>com.typesafe.akka</groupId><artifactId>akka-cluster_2.13</artifactId></dependency>
+    <dependency>
+      <groupId>com.typesafe.akka</groupId>
+      <artifactId>akka-cluster-typed_2.13</artifactId>
+      <!-- Membership needs neither library. Cloud nodes get both through Cluster Sharding. -->
+      <exclusions>
+        <exclusion><groupId>com.typesafe.akka</groupId><artifactId>akka-cluster-tools_2.13</artifactId></exclusion>
+        <exclusion><groupId>com.typesafe.akka</groupId><artifactId>akka-distributed-data_2.13</artifactId></exclusion>
+      </exclusions>
+    </dependency>
     <!-- Signs and verifies twenty times as fast as a JDK does, and edges do little else. -->
     <dependency><groupId>org.bouncycastle</groupId><artifactId>bcprov-jdk18on</artifactId></dependency>
     <!-- Mints keys and certificates: for who enrols nodes, while an edge only has its own. -->

@@ -4,12 +4,15 @@ package io.selvedge.membership;
 
 import akka.Done;
 import akka.actor.ActorRef;
-import akka.actor.ActorSystem;
 import akka.actor.Address;
 import akka.actor.CoordinatedShutdown;
-import akka.cluster.Cluster;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.javadsl.Behaviors;
 import akka.cluster.ClusterEvent.CurrentClusterState;
 import akka.cluster.UniqueAddress;
+import akka.cluster.typed.Cluster;
+import akka.cluster.typed.JoinSeedNodes;
 import akka.pattern.Patterns;
 import com.typesafe.config.Config;
 import io.selvedge.model.Backoff;
@@ -140,7 +143,7 @@ public final class AkkaClusterManager implements AutoCloseable {
     /** The members as this node sees them now; empty while it is in no cluster. */
     public List<ClusterMember> members() {
         var current = running;
-        return current == null ? List.of() : ClusterMember.seenBy(current.cluster());
+        return current == null ? List.of() : ClusterMember.seenBy(current.system());
     }
 
     /** Of all its actor systems, one after the other. */
@@ -170,7 +173,10 @@ public final class AkkaClusterManager implements AutoCloseable {
         }
         var answers = address(node) + "/user/" + RemoteQueryService.NAME;
         var door = new InetSocketAddress(node.toInetAddress(), settings.port());
-        var asked = Patterns.ask(current.system().actorSelection(answers), line, patience);
+        // The typed ask sets no sender in the envelope, and only that sender is authenticated.
+        var asked =
+                Patterns.ask(
+                        current.system().classicSystem().actorSelection(answers), line, patience);
         return silentNodes
                 .await(door, asked.toCompletableFuture())
                 // An actor system that ends meanwhile takes its own clock along.
@@ -230,15 +236,14 @@ public final class AkkaClusterManager implements AutoCloseable {
             return;
         }
         try {
-            var system = ActorSystem.create(SYSTEM, mailboxes.setup(config));
+            var system = ActorSystem.create(guardian(), SYSTEM, mailboxes.setup(config));
             var current = new RunningSystem(system, Cluster.get(system), System.nanoTime());
+            // Akka creates the manager on first use, which would fail while the system terminates.
+            var _ = current.cluster().manager();
             wellNanos = System.nanoTime();
             running = current;
             summons = new RejoinNotifier();
-            if (!settings.isCloud()) {
-                RejoinNotifier.hear(system, by -> onThread(() -> follow(current, by)));
-            }
-            system.registerOnTermination(() -> onThread(() -> ended(current)));
+            system.classicSystem().registerOnTermination(() -> onThread(() -> ended(current)));
             CoordinatedShutdown.get(system)
                     .addTask(
                             CoordinatedShutdown.PhaseActorSystemTerminate(),
@@ -255,6 +260,16 @@ public final class AkkaClusterManager implements AutoCloseable {
             LOG.warn("the cluster plane cannot start on {}", settings.fabricAddress(), failed);
             startLater();
         }
+    }
+
+    private Behavior<Void> guardian() {
+        return Behaviors.setup(context -> {
+            if (!settings.isCloud()) {
+                RejoinNotifier.hear(context, by -> onThread(() -> follow(by)));
+            }
+            tenant.spawn(context);
+            return Behaviors.empty();
+        });
     }
 
     private void moveIn(RunningSystem current) {
@@ -297,7 +312,8 @@ public final class AkkaClusterManager implements AutoCloseable {
         askedNanos = System.nanoTime();
         var order = seeds.orderFor(settings.fabricAddress(), settings.isCloud(), tenant.mayForm());
         if (!order.isEmpty()) {
-            current.cluster().joinSeedNodes(order.stream().map(this::address).toList());
+            var addresses = order.stream().map(this::address).toList();
+            current.cluster().manager().tell(new JoinSeedNodes(addresses));
         }
     }
 
@@ -352,8 +368,9 @@ public final class AkkaClusterManager implements AutoCloseable {
         }
     }
 
-    private void follow(RunningSystem summoned, UniqueAddress by) {
-        if (summoned.equals(running) && summoned.isMember() && !summoned.knows(by)) {
+    private void follow(UniqueAddress by) {
+        var current = running;
+        if (current != null && current.isMember() && !current.knows(by)) {
             backoff = backoff.reset();
             restart("the cloud has formed a new cluster; joining that");
         }
@@ -390,6 +407,7 @@ public final class AkkaClusterManager implements AutoCloseable {
         if (ending.equals(running)) {
             LOG.warn("the cluster plane does not end by itself; ending its streams");
             ending.system()
+                    .classicSystem()
                     .actorSelection("/system/remoting-terminator")
                     .tell(Done.getInstance(), ActorRef.noSender());
             releaseLater(ending); // On a busy machine it may not have begun to wait yet.

@@ -2,7 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.membership;
 
-import akka.actor.ActorSystem;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.ActorContext;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.util.List;
@@ -22,7 +23,7 @@ public interface ClusterComponent {
                 }
 
                 @Override
-                public void moveIn(ActorSystem system) {}
+                public void moveIn(ActorSystem<?> system) {}
             };
 
     /** Laid over the plane's own settings. */
@@ -33,8 +34,14 @@ public interface ClusterComponent {
         return List.of();
     }
 
+    /**
+     * Spawns the component's top-level actors, which other nodes address as {@code /user/NAME}.
+     * Unlike the other methods, this method is called by the guardian actor when the system starts.
+     */
+    default void spawn(ActorContext<?> guardian) {}
+
     /** Starts what lives here; it ends with the system. If this throws, the system ends. */
-    void moveIn(ActorSystem system);
+    void moveIn(ActorSystem<?> system);
 
     /**
      * Whether this node may form a cluster, should it be the one to do so and nobody answer. A node
@@ -54,9 +61,15 @@ public interface ClusterComponent {
             }
 
             @Override
-            public void moveIn(ActorSystem system) {
+            public void moveIn(ActorSystem<?> system) {
                 first.moveIn(system);
                 other.moveIn(system);
+            }
+
+            @Override
+            public void spawn(ActorContext<?> guardian) {
+                first.spawn(guardian);
+                other.spawn(guardian);
             }
 
             @Override

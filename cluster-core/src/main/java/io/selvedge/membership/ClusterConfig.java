@@ -15,8 +15,8 @@ public final class ClusterConfig {
     /** The tenant's settings over the node's over ours (see {@code reference.conf}) over Akka's. */
     public static Config render(ClusterSettings settings, ClusterComponent tenant) {
         var akkas = ConfigFactory.defaultReference();
-        var reference =
-                tenant.equals(ClusterComponent.NONE) ? EdgeSerializerConfig.of(akkas) : akkas;
+        boolean hostsAuthority = settings.isCloud() && !tenant.equals(ClusterComponent.NONE);
+        var reference = hostsAuthority ? akkas : EdgeSerializerConfig.of(akkas);
         var ours = reference.getConfig("selvedge.cluster");
         return tenant.settings()
                 .withFallback(own(settings, tenant))

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.membership;
 
+import akka.actor.typed.ActorSystem;
 import akka.cluster.Cluster;
 import akka.cluster.Member;
 import java.util.List;
@@ -15,7 +16,9 @@ import java.util.stream.StreamSupport;
  */
 public record ClusterMember(String address, String status, String dataCenter, boolean reachable) {
 
-    static List<ClusterMember> seenBy(Cluster cluster) {
+    static List<ClusterMember> seenBy(ActorSystem<?> system) {
+        // Only the classic API exposes the failure detector for other data centers.
+        var cluster = Cluster.get(system);
         return StreamSupport.stream(cluster.state().getMembers().spliterator(), false)
                 .map(member -> seenBy(cluster, member))
                 .toList();

@@ -4,6 +4,10 @@ package io.selvedge.membership;
 
 import akka.actor.ActorRef;
 import akka.actor.ActorSystem;
+import akka.actor.Terminated;
+import akka.cluster.ClusterEvent.MemberEvent;
+import akka.cluster.typed.ClusterCommand;
+import akka.cluster.typed.ClusterStateSubscription;
 import akka.dispatch.Envelope;
 import akka.dispatch.MailboxType;
 import akka.dispatch.MessageQueue;
@@ -47,6 +51,9 @@ public final class CountedMailbox
             if (all.isTooSoon(message)) {
                 return;
             }
+            if (!accepts(receiver, message.message())) {
+                return;
+            }
             if (size.get() >= Mailboxes.CAPACITY) {
                 all.refuse(receiver.path().toStringWithoutAddress(), !overflowed.getAndSet(true));
                 return;
@@ -54,6 +61,21 @@ public final class CountedMailbox
             size.incrementAndGet();
             all.count(1);
             queue.add(message);
+        }
+
+        /**
+         * Protects the two actors of Akka's typed cluster API. They log a stack trace for each
+         * message of an unexpected type, and any node can address them.
+         */
+        private static boolean accepts(ActorRef receiver, Object message) {
+            return switch (receiver.path().name()) {
+                case "clusterCommandManager" -> message instanceof ClusterCommand;
+                case "clusterStateSubscriptions" ->
+                        message instanceof ClusterStateSubscription
+                                || message instanceof MemberEvent
+                                || message instanceof Terminated;
+                default -> true;
+            };
         }
 
         @Override

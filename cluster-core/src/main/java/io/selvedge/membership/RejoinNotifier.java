@@ -2,11 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.membership;
 
-import akka.actor.AbstractActor;
-import akka.actor.ActorRef;
-import akka.actor.ActorSystem;
 import akka.actor.Address;
-import akka.actor.Props;
+import akka.actor.typed.ActorRefResolver;
+import akka.actor.typed.javadsl.ActorContext;
+import akka.actor.typed.javadsl.Behaviors;
 import akka.cluster.UniqueAddress;
 import io.selvedge.model.IpAddress;
 import java.time.Duration;
@@ -53,33 +52,22 @@ final class RejoinNotifier {
     }
 
     static void send(RunningSystem from, Address to) {
-        var self = from.cluster().selfUniqueAddress();
-        from.system()
-                .actorSelection(to + "/user/" + NAME)
-                .tell(
-                        new akka.remote.UniqueAddress(self.address(), self.longUid()),
-                        ActorRef.noSender());
+        var self = from.cluster().selfMember().uniqueAddress();
+        ActorRefResolver.get(from.system())
+                .resolveActorRef(to + "/user/" + NAME)
+                .tell(new akka.remote.UniqueAddress(self.address(), self.longUid()));
     }
 
     /** Tells, in a thread of the system's, which life of which node has called. */
-    static void hear(ActorSystem system, Consumer<UniqueAddress> listener) {
-        system.actorOf(Props.create(Hearing.class, () -> new Hearing(listener)), NAME);
-    }
-
-    private static final class Hearing extends AbstractActor {
-        private final Consumer<UniqueAddress> listener;
-
-        Hearing(Consumer<UniqueAddress> listener) {
-            this.listener = listener;
-        }
-
-        @Override
-        public Receive createReceive() {
-            return receiveBuilder()
-                    .match(
-                            akka.remote.UniqueAddress.class,
-                            by -> listener.accept(new UniqueAddress(by.address(), by.uid())))
-                    .build();
-        }
+    static void hear(ActorContext<?> guardian, Consumer<UniqueAddress> listener) {
+        // Other nodes can send messages of any type, and these must not stop the actor.
+        guardian.spawn(
+                Behaviors.receiveMessage(message -> {
+                    if (message instanceof akka.remote.UniqueAddress by) {
+                        listener.accept(new UniqueAddress(by.address(), by.uid()));
+                    }
+                    return Behaviors.same();
+                }),
+                NAME);
     }
 }

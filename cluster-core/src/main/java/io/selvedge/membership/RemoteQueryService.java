@@ -2,10 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.membership;
 
-import akka.actor.AbstractActor;
-import akka.actor.ActorRef;
-import akka.actor.ActorSystem;
-import akka.actor.Props;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.SupervisorStrategy;
+import akka.actor.typed.javadsl.ActorContext;
+import akka.actor.typed.javadsl.Adapter;
+import akka.actor.typed.javadsl.Behaviors;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.model.IpAddress;
@@ -14,7 +17,7 @@ import java.util.concurrent.Semaphore;
 /** Answers what another node asks by {@link AkkaClusterManager#ask}, a line by a line. */
 public final class RemoteQueryService implements ClusterComponent {
     static final String NAME = "answers";
-    private static final int AT_ONCE = 8;
+    static final int AT_ONCE = 8;
 
     private final To to;
 
@@ -34,46 +37,66 @@ public final class RemoteQueryService implements ClusterComponent {
         String answer(IpAddress asker, String line);
     }
 
+    /**
+     * A query from another node. Only the line is transmitted. The other fields are taken from the
+     * sender in Artery's envelope, which {@link ArteryTls} checks against the peer's certificate; a
+     * reply address inside the message could be forged.
+     */
+    record Query(IpAddress asker, String line, ActorRef<String> replyTo) {}
+
     @Override
     public Config settings() {
         return ConfigFactory.empty();
     }
 
     @Override
-    public void moveIn(ActorSystem system) {
-        system.actorOf(Props.create(Answering.class, () -> new Answering(to)), NAME);
+    public void moveIn(ActorSystem<?> system) {}
+
+    @Override
+    public void spawn(ActorContext<?> guardian) {
+        guardian.spawn(
+                Behaviors.supervise(Behaviors.setup(this::fromRemoteNodes))
+                        .onFailure(SupervisorStrategy.restart()),
+                NAME);
     }
 
-    private static final class Answering extends AbstractActor {
-        private final To to;
-        private final Semaphore free = new Semaphore(AT_ONCE);
+    /** Converts each line from a remote sender to a {@link Query}, and drops all other messages. */
+    private Behavior<Object> fromRemoteNodes(ActorContext<Object> context) {
+        var envelope = Adapter.toClassic(context);
+        return Behaviors.transformMessages(
+                Object.class,
+                behavior(),
+                messages ->
+                        messages.match(
+                                String.class,
+                                _ -> envelope.sender().path().address().hasGlobalScope(),
+                                line -> query(line, Adapter.toTyped(envelope.sender()))));
+    }
 
-        Answering(To to) {
-            this.to = to;
-        }
+    private static Query query(String line, ActorRef<String> sender) {
+        var host = sender.path().address().getHost().orElseThrow();
+        return new Query(AkkaHost.parse(host), line, sender);
+    }
 
-        @Override
-        public Receive createReceive() {
-            return receiveBuilder().match(String.class, this::answer).build();
-        }
-
-        private void answer(String line) {
-            var asker = getSender();
-            var address = asker.path().address().getHost().map(AkkaHost::parse);
-            if (address.isPresent() && free.tryAcquire()) {
-                Thread.ofVirtual()
-                        .name("answer")
-                        .start(() -> {
-                            try {
-                                var text = to.answer(address.get(), line);
-                                if (!text.isEmpty()) {
-                                    asker.tell(text, ActorRef.noSender());
-                                }
-                            } finally {
-                                free.release();
-                            }
-                        });
+    /** Answers each query on a virtual thread, and drops the queries that exceed the limit. */
+    Behavior<Query> behavior() {
+        var free = new Semaphore(AT_ONCE);
+        return Behaviors.receiveMessage(query -> {
+            if (free.tryAcquire()) {
+                Thread.ofVirtual().name("answer").start(() -> answer(query, free));
             }
+            return Behaviors.same();
+        });
+    }
+
+    private void answer(Query query, Semaphore free) {
+        try {
+            var text = to.answer(query.asker(), query.line());
+            if (!text.isEmpty()) {
+                query.replyTo().tell(text);
+            }
+        } finally {
+            free.release();
         }
     }
 }

@@ -3,12 +3,12 @@
 package io.selvedge.membership;
 
 import akka.actor.ActorRef;
-import akka.actor.ActorSystem;
-import akka.cluster.Cluster;
+import akka.actor.typed.ActorSystem;
 import akka.cluster.InternalClusterAction;
 import akka.cluster.Member;
 import akka.cluster.MemberStatus;
 import akka.cluster.UniqueAddress;
+import akka.cluster.typed.Cluster;
 import io.selvedge.model.IpAddress;
 import java.time.Duration;
 import java.util.List;
@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
 /** One life of the actor system {@code selvedge}, and what can be seen from it. Thread-safe. */
-record RunningSystem(ActorSystem system, Cluster cluster, long sinceNanos) {
+record RunningSystem(ActorSystem<?> system, Cluster cluster, long sinceNanos) {
 
     Duration age() {
         return Duration.ofNanos(System.nanoTime() - sinceNanos);
@@ -34,7 +34,7 @@ record RunningSystem(ActorSystem system, Cluster cluster, long sinceNanos) {
 
     /** One that is down is gone, though it counts as reachable while others wait for its end. */
     boolean reachesCloudMember() {
-        return ClusterMember.seenBy(cluster).stream()
+        return ClusterMember.seenBy(system).stream()
                 .filter(member -> member.dataCenter().equals(ClusterSettings.CLOUD))
                 .anyMatch(member ->
                         member.reachable()
@@ -75,7 +75,7 @@ record RunningSystem(ActorSystem system, Cluster cluster, long sinceNanos) {
      * does at intervals by itself.
      */
     void hurry() {
-        var daemon = system.actorSelection("/system/cluster/core/daemon");
+        var daemon = system.classicSystem().actorSelection("/system/cluster/core/daemon");
         daemon.tell(InternalClusterAction.GossipTick$.MODULE$, ActorRef.noSender());
         daemon.tell(InternalClusterAction.LeaderActionsTick$.MODULE$, ActorRef.noSender());
     }

@@ -10,7 +10,7 @@ import static io.selvedge.membership.TestNodes.seenBy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import akka.actor.ActorSystem;
+import akka.actor.typed.ActorSystem;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.model.IpAddress;
@@ -164,7 +164,7 @@ class AkkaClusterManagerIT {
         }
 
         @Override
-        public void moveIn(ActorSystem system) {}
+        public void moveIn(ActorSystem<?> system) {}
     }
 
     private AkkaClusterManager edge(IpAddress address, String site) throws Exception {

@@ -68,6 +68,18 @@ class ClusterConfigTest {
         }
     }
 
+    @Test
+    void anEdgeThatAnswersQueriesHasNoSerializersOfTheTypedCluster() throws Exception {
+        try (var nodes = new TestNodes(folder)) {
+            var queries = new RemoteQueryService((_, _) -> "");
+            var config = ClusterConfig.render(nodes.edge(EDGE1, "plant-a"), queries);
+            for (var name : List.of("typed-cluster", "reliable-delivery")) {
+                assertThat(config.getString("akka.actor.serializers." + name))
+                        .isEqualTo(AbsentSerializer.class.getName());
+            }
+        }
+    }
+
     /** Akka reads addresses back from their texts, which are URIs. */
     @Test
     void aNodeMayHaveAnAddressOfIpv6() throws Exception {

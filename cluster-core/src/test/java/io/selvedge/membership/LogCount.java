@@ -8,6 +8,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.core.AppenderBase;
 import java.time.Duration;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.regex.Pattern;
@@ -34,6 +35,11 @@ final class LogCount extends AppenderBase<ILoggingEvent> implements AutoCloseabl
                 .until(() ->
                         lines.stream().filter(line -> pattern.matcher(line).find()).count()
                                 >= times);
+    }
+
+    /** Returns the lines that contain the text. */
+    List<String> containing(String text) {
+        return lines.stream().filter(line -> line.contains(text)).toList();
     }
 
     @Override

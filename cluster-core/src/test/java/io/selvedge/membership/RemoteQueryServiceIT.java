@@ -10,17 +10,27 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import akka.actor.ActorRef;
+import akka.actor.typed.ActorSystem;
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** Nodes that ask each other over real TLS on loopback. */
 @Tag("cluster")
@@ -65,6 +75,47 @@ class RemoteQueryServiceIT {
         var answer = cloud.ask(EDGE3, "hello", Duration.ofSeconds(5)).toCompletableFuture();
         cloud.kill();
         await().atMost(Duration.ofSeconds(20)).until(answer::isCompletedExceptionally);
+    }
+
+    @Test
+    void messagesOfUnexpectedTypesStopNoActor() throws IOException {
+        var edge = new CompletableFuture<ActorSystem<?>>();
+        var capture =
+                new ClusterComponent() {
+                    @Override
+                    public Config settings() {
+                        return ConfigFactory.empty();
+                    }
+
+                    @Override
+                    public void moveIn(ActorSystem<?> system) {
+                        edge.complete(system);
+                    }
+                };
+        var cloud = nodes.start(nodes.cloud(CLOUD1));
+        nodes.start(
+                nodes.edge(EDGE1, "plant-a"),
+                capture.and(new RemoteQueryService((_, line) -> line)));
+        var system = edge.orTimeout(30, TimeUnit.SECONDS).join();
+        await().atMost(Duration.ofSeconds(30))
+                .ignoreExceptions()
+                .until(() -> ask(cloud, EDGE1, 2).equals("hello"));
+
+        var supervisorLog = (Logger) LoggerFactory.getLogger("akka.actor.typed.Behavior$");
+        var level = supervisorLog.getLevel();
+        supervisorLog.setLevel(Level.ERROR);
+        try (var log = new LogCount()) {
+            for (var path : List.of("/user", "/user/*", "/system/cluster?*")) {
+                var actors = system.classicSystem().actorSelection(path);
+                actors.tell(42, ActorRef.noSender());
+                actors.tell("no sender", ActorRef.noSender());
+            }
+            await().during(Duration.ofSeconds(1))
+                    .until(() -> log.containing("failure").isEmpty());
+            assertThat(ask(cloud, EDGE1, 10)).isEqualTo("hello");
+        } finally {
+            supervisorLog.setLevel(level);
+        }
     }
 
     private static String ask(AkkaClusterManager from, IpAddress node, int seconds) {

@@ -2,9 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
-import akka.actor.ActorSystem;
+import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
-import akka.actor.typed.javadsl.Adapter;
 import akka.cluster.Cluster;
 import akka.cluster.sharding.typed.ShardedDaemonProcessSettings;
 import akka.cluster.sharding.typed.javadsl.ShardedDaemonProcess;
@@ -76,11 +75,11 @@ public final class AuditProjections implements ClusterComponent {
     }
 
     @Override
-    public void moveIn(ActorSystem system) {
+    public void moveIn(ActorSystem<?> system) {
         Cluster.get(system).registerOnMemberUp(() -> startLater(system));
     }
 
-    private void startLater(ActorSystem system) {
+    private void startLater(ActorSystem<?> system) {
         var _ =
                 system.scheduler()
                         .scheduleOnce(
@@ -89,13 +88,13 @@ public final class AuditProjections implements ClusterComponent {
                                     if (waits.getAsBoolean()) {
                                         startLater(system);
                                     } else {
-                                        start(Adapter.toTyped(system));
+                                        start(system);
                                     }
                                 },
-                                system.dispatcher());
+                                system.executionContext());
     }
 
-    private void start(akka.actor.typed.ActorSystem<?> system) {
+    private void start(ActorSystem<?> system) {
         ShardedDaemonProcess.get(system)
                 .init(
                         ProjectionBehavior.Command.class,
@@ -107,7 +106,7 @@ public final class AuditProjections implements ClusterComponent {
     }
 
     Behavior<ProjectionBehavior.Command> projection(
-            akka.actor.typed.ActorSystem<?> system, Source source) {
+            ActorSystem<?> system, Source source) {
         var events =
                 EventSourcedProvider.<Object>eventsByTag(
                         system, JdbcReadJournal.Identifier(), source.tag());

@@ -2,14 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.sharding;
 
-import akka.actor.ActorSystem;
-import akka.actor.typed.javadsl.Adapter;
-import akka.cluster.Cluster;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.DispatcherSelector;
 import akka.cluster.MemberStatus;
 import akka.cluster.sharding.typed.ClusterShardingSettings;
 import akka.cluster.sharding.typed.javadsl.ClusterSharding;
 import akka.cluster.sharding.typed.javadsl.Entity;
 import akka.cluster.sharding.typed.javadsl.EntityRef;
+import akka.cluster.typed.Cluster;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.actors.persistence.Journal;
@@ -63,10 +63,9 @@ public final class Sharding implements ClusterComponent {
     }
 
     @Override
-    public void moveIn(ActorSystem system) {
-        var typed = Adapter.toTyped(system);
-        var sharding = ClusterSharding.get(typed);
-        var settings = ClusterShardingSettings.create(typed);
+    public void moveIn(ActorSystem<?> system) {
+        var sharding = ClusterSharding.get(system);
+        var settings = ClusterShardingSettings.create(system);
         kinds.forEach(kind -> init(sharding, settings, kind));
         running = sharding;
         var self = Cluster.get(system);
@@ -77,8 +76,7 @@ public final class Sharding implements ClusterComponent {
                                 beat,
                                 beat,
                                 () -> tellIfMember(self),
-                                system.dispatchers()
-                                        .lookup("akka.actor.default-blocking-io-dispatcher"));
+                                system.dispatchers().lookup(DispatcherSelector.blocking()));
     }
 
     @Override

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
-import akka.actor.typed.javadsl.Adapter;
 import akka.cluster.Cluster;
 import akka.cluster.MemberStatus;
 import com.typesafe.config.ConfigFactory;
@@ -61,8 +60,8 @@ class AuditingMovesTest {
             seed.join(seed.selfAddress());
             Cluster.get(other.system()).join(seed.selfAddress());
             await().atMost(PATIENCE).until(() -> ups(one) == 2 && ups(other) == 2);
-            new AuditProjections(first).moveIn(Adapter.toClassic(one.system()));
-            new AuditProjections(second).moveIn(Adapter.toClassic(other.system()));
+            new AuditProjections(first).moveIn(one.system());
+            new AuditProjections(second).moveIn(other.system());
             long events = write(one);
             await().atMost(PATIENCE).until(() -> told(first) == events);
 

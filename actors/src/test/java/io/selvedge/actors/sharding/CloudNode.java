@@ -101,8 +101,8 @@ public final class CloudNode {
         }
 
         @Override
-        public void moveIn(ActorSystem started) {
-            system = started;
+        public void moveIn(akka.actor.typed.ActorSystem<?> started) {
+            system = started.classicSystem();
             if (isCut) {
                 cut();
             }

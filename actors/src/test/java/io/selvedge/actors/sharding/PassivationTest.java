@@ -12,7 +12,6 @@ import akka.actor.typed.BehaviorInterceptor;
 import akka.actor.typed.Signal;
 import akka.actor.typed.TypedActorContext;
 import akka.actor.typed.internal.PoisonPill;
-import akka.actor.typed.javadsl.Adapter;
 import akka.actor.typed.javadsl.AskPattern;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.cluster.sharding.ShardRegion.CurrentShardRegionState;
@@ -111,7 +110,7 @@ class PassivationTest {
                         .withFallback(sharding.settings())
                         .withFallback(ConfigFactory.load());
         system = ActorSystem.create(Behaviors.<Void>empty(), "selvedge", config);
-        sharding.moveIn(Adapter.toClassic(system));
+        sharding.moveIn(system);
         var cluster = Cluster.get(system);
         cluster.manager().tell(Join.create(cluster.selfMember().address()));
         return sharding;

@@ -22,7 +22,9 @@ class EdgeClassPathIT {
     /** Of the authority, and of what only tests and people use. */
     private static final List<String> ELSEWHERE =
             List.of(
+                    "akka/cluster/ddata/Replicator.class",
                     "akka/cluster/sharding/",
+                    "akka/cluster/singleton/",
                     "akka/http/",
                     "akka/persistence/",
                     "akka/projection/",

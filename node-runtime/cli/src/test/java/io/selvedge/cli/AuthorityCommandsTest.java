@@ -12,6 +12,7 @@ import io.selvedge.api.LiveStatus;
 import io.selvedge.api.Story;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.JsonView;
+import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.socket.LineServer;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -22,6 +23,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -266,7 +268,9 @@ class AuthorityCommandsTest {
     private static String answer(AuditApi api, String line) {
         return line.startsWith("GET ")
                 ? api.line(line)
-                : Story.inquired(List.of(line.strip().split(" ", -1)));
+                : Story.inquired(
+                        Objects.requireNonNull(
+                                DiagnosticsRequest.parse(List.of(line.strip().split(" ", -1)))));
     }
 
     private int run(String... args) {

@@ -82,8 +82,8 @@ public final class AuthorityApi implements ClusterComponent {
     }
 
     @Override
-    public void moveIn(ActorSystem system) {
-        bind(system)
+    public void moveIn(akka.actor.typed.ActorSystem<?> system) {
+        bind(system.classicSystem())
                 .whenComplete((binding, failed) -> {
                     if (failed != null) {
                         LOG.error(
@@ -94,7 +94,7 @@ public final class AuthorityApi implements ClusterComponent {
                         var _ =
                                 system.scheduler()
                                         .scheduleOnce(
-                                                AGAIN, () -> moveIn(system), system.dispatcher());
+                                                AGAIN, () -> moveIn(system), system.executionContext());
                     }
                 });
     }

@@ -2,10 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
-import akka.actor.ActorSystem;
+import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.PostStop;
-import akka.actor.typed.javadsl.Adapter;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.cluster.typed.ClusterSingleton;
 import akka.cluster.typed.ClusterSingletonSettings;
@@ -34,8 +33,7 @@ record SingletonRole(String name, Consumer<Boolean> turn) implements ClusterComp
     }
 
     @Override
-    public void moveIn(ActorSystem system) {
-        var typed = Adapter.toTyped(system);
+    public void moveIn(ActorSystem<?> system) {
         Behavior<Void> onDuty =
                 Behaviors.setup(_ -> {
                     turn.accept(true);
@@ -48,10 +46,10 @@ record SingletonRole(String name, Consumer<Boolean> turn) implements ClusterComp
                                     })
                             .build();
                 });
-        ClusterSingleton.get(typed)
+        ClusterSingleton.get(system)
                 .init(
                         SingletonActor.of(onDuty, name)
                                 .withSettings(
-                                        ClusterSingletonSettings.create(typed).withRole(name)));
+                                        ClusterSingletonSettings.create(system).withRole(name)));
     }
 }

@@ -71,7 +71,8 @@ public final class Bootstrap implements ClusterComponent {
     }
 
     @Override
-    public void moveIn(ActorSystem system) {
+    public void moveIn(akka.actor.typed.ActorSystem<?> typed) {
+        var system = typed.classicSystem();
         if (!alone) {
             ContactPoints.of(system).serve(new ClusterSearch(system, door.address(), peers, claim));
             Http.get(system)

@@ -187,8 +187,8 @@ final class CloudNodeMain {
         }
 
         @Override
-        public void moveIn(ActorSystem started) {
-            system = started;
+        public void moveIn(akka.actor.typed.ActorSystem<?> started) {
+            system = started.classicSystem();
         }
     }
 }
