@@ -107,12 +107,6 @@ public final class AkkaClusterManager implements AutoCloseable {
 
     /** Begins to start the plane. It joins nothing before the first {@link #update}. */
     public static AkkaClusterManager start(
-            ClusterSettings settings, ClusterTimings timings, ReachableNodes inReach) {
-        return start(settings, timings, inReach, ClusterComponent.NONE);
-    }
-
-    /** The same, with a tenant in each actor system. */
-    public static AkkaClusterManager start(
             ClusterSettings settings,
             ClusterTimings timings,
             ReachableNodes inReach,

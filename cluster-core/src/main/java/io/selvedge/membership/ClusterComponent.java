@@ -15,19 +15,12 @@ import java.util.stream.Stream;
  */
 public interface ClusterComponent {
     /** Nobody: the actor system is a member of the cluster, and no more. */
-    ClusterComponent NONE =
-            new ClusterComponent() {
-                @Override
-                public Config settings() {
-                    return ConfigFactory.empty();
-                }
-
-                @Override
-                public void moveIn(ActorSystem<?> system) {}
-            };
+    ClusterComponent NONE = new ClusterComponent() {};
 
     /** Laid over the plane's own settings. */
-    Config settings();
+    default Config settings() {
+        return ConfigFactory.empty();
+    }
 
     /** Of Akka's kind, which the node has for it beside its own. */
     default List<String> roles() {
@@ -41,7 +34,7 @@ public interface ClusterComponent {
     default void spawn(ActorContext<?> guardian) {}
 
     /** Starts what lives here; it ends with the system. If this throws, the system ends. */
-    void moveIn(ActorSystem<?> system);
+    default void moveIn(ActorSystem<?> system) {}
 
     /**
      * Whether this node may form a cluster, should it be the one to do so and nobody answer. A node

@@ -3,14 +3,11 @@
 package io.selvedge.membership;
 
 import akka.actor.typed.ActorRef;
-import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.SupervisorStrategy;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Adapter;
 import akka.actor.typed.javadsl.Behaviors;
-import com.typesafe.config.Config;
-import com.typesafe.config.ConfigFactory;
 import io.selvedge.model.IpAddress;
 import java.util.concurrent.Semaphore;
 
@@ -43,14 +40,6 @@ public final class RemoteQueryService implements ClusterComponent {
      * reply address inside the message could be forged.
      */
     record Query(IpAddress asker, String line, ActorRef<String> replyTo) {}
-
-    @Override
-    public Config settings() {
-        return ConfigFactory.empty();
-    }
-
-    @Override
-    public void moveIn(ActorSystem<?> system) {}
 
     @Override
     public void spawn(ActorContext<?> guardian) {

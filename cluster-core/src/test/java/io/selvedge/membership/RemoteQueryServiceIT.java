@@ -14,8 +14,6 @@ import akka.actor.ActorRef;
 import akka.actor.typed.ActorSystem;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
-import com.typesafe.config.Config;
-import com.typesafe.config.ConfigFactory;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -82,11 +80,6 @@ class RemoteQueryServiceIT {
         var edge = new CompletableFuture<ActorSystem<?>>();
         var capture =
                 new ClusterComponent() {
-                    @Override
-                    public Config settings() {
-                        return ConfigFactory.empty();
-                    }
-
                     @Override
                     public void moveIn(ActorSystem<?> system) {
                         edge.complete(system);

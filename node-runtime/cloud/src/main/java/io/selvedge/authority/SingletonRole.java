@@ -9,8 +9,6 @@ import akka.actor.typed.javadsl.Behaviors;
 import akka.cluster.typed.ClusterSingleton;
 import akka.cluster.typed.ClusterSingletonSettings;
 import akka.cluster.typed.SingletonActor;
-import com.typesafe.config.Config;
-import com.typesafe.config.ConfigFactory;
 import io.selvedge.membership.ClusterComponent;
 import java.util.List;
 import java.util.function.Consumer;
@@ -22,11 +20,6 @@ import java.util.function.Consumer;
  * @param turn told when this node's begins and ends; must not wait
  */
 record SingletonRole(String name, Consumer<Boolean> turn) implements ClusterComponent {
-    @Override
-    public Config settings() {
-        return ConfigFactory.empty();
-    }
-
     @Override
     public List<String> roles() {
         return List.of(name);
