@@ -2,16 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
-import akka.actor.ActorSystem;
+import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.PostStop;
-import akka.actor.typed.javadsl.Adapter;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.cluster.typed.ClusterSingleton;
 import akka.cluster.typed.ClusterSingletonSettings;
 import akka.cluster.typed.SingletonActor;
-import com.typesafe.config.Config;
-import com.typesafe.config.ConfigFactory;
 import io.selvedge.membership.ClusterComponent;
 import java.util.List;
 import java.util.function.Consumer;
@@ -24,18 +21,12 @@ import java.util.function.Consumer;
  */
 record SingletonRole(String name, Consumer<Boolean> turn) implements ClusterComponent {
     @Override
-    public Config settings() {
-        return ConfigFactory.empty();
-    }
-
-    @Override
     public List<String> roles() {
         return List.of(name);
     }
 
     @Override
-    public void moveIn(ActorSystem system) {
-        var typed = Adapter.toTyped(system);
+    public void moveIn(ActorSystem<?> system) {
         Behavior<Void> onDuty =
                 Behaviors.setup(_ -> {
                     turn.accept(true);
@@ -48,10 +39,10 @@ record SingletonRole(String name, Consumer<Boolean> turn) implements ClusterComp
                                     })
                             .build();
                 });
-        ClusterSingleton.get(typed)
+        ClusterSingleton.get(system)
                 .init(
                         SingletonActor.of(onDuty, name)
                                 .withSettings(
-                                        ClusterSingletonSettings.create(typed).withRole(name)));
+                                        ClusterSingletonSettings.create(system).withRole(name)));
     }
 }
