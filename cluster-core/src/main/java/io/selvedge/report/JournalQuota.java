@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.report;
 
-import io.selvedge.replication.gossip.TokenBucket;
+import io.selvedge.ratelimit.TokenBucket;
 import io.selvedge.wire.ReportMessage;
 import io.selvedge.wire.ReportMessage.FromNode;
 import java.time.Instant;

@@ -3,7 +3,7 @@
 package io.selvedge.report;
 
 import io.selvedge.model.Subject;
-import io.selvedge.replication.gossip.BoundedCache;
+import io.selvedge.ratelimit.BoundedCache;
 import io.selvedge.replication.gossip.HubReportLimiter;
 import io.selvedge.wire.ReportMessage.FromNode;
 

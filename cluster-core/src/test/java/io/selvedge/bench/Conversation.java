@@ -3,10 +3,10 @@
 package io.selvedge.bench;
 
 import io.selvedge.model.Subject;
+import io.selvedge.ratelimit.Quota;
 import io.selvedge.replication.gossip.Gossip;
 import io.selvedge.replication.gossip.Gossip.Nearness;
 import io.selvedge.replication.gossip.GossipSettings;
-import io.selvedge.replication.gossip.Quota;
 import io.selvedge.replication.gossip.RateClass;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.SignedRecord;

@@ -3,6 +3,7 @@
 package io.selvedge.replication.gossip;
 
 import io.selvedge.model.RecordType;
+import io.selvedge.ratelimit.TokenBucket;
 import io.selvedge.replication.index.IndexEntry;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.index.ScopeIndex;

@@ -7,6 +7,7 @@ import io.selvedge.model.RecordKey;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
+import io.selvedge.ratelimit.Quota;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.ScopeAcl;

@@ -3,6 +3,7 @@
 package io.selvedge.replication.gossip;
 
 import io.selvedge.model.Subject;
+import io.selvedge.ratelimit.TokenBucket;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.gossip;
 
+import io.selvedge.ratelimit.TokenBucket;
 import java.time.Instant;
 
 /** The datagrams of one kind that a node may still send a hub. Owned by one thread. */

@@ -4,6 +4,7 @@ package io.selvedge.replication.gossip;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Subject;
+import io.selvedge.ratelimit.TokenBucket;
 import io.selvedge.replication.gossip.Gossip.Nearness;
 import io.selvedge.replication.index.ScopeHashes;
 import io.selvedge.wire.GossipMessage;

@@ -5,6 +5,7 @@ package io.selvedge.replication.gossip;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Subject;
+import io.selvedge.ratelimit.TokenBucket;
 import io.selvedge.replication.gossip.Gossip.Send;
 import io.selvedge.replication.index.Buckets;
 import io.selvedge.replication.index.RecordSet;

@@ -3,6 +3,8 @@
 package io.selvedge.replication.gossip;
 
 import io.selvedge.model.RecordKey;
+import io.selvedge.ratelimit.Quota;
+import io.selvedge.ratelimit.TokenBucket;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.index.SlotRecords;
 import io.selvedge.replication.index.WriterUsage;

@@ -5,7 +5,7 @@ package io.selvedge.replication.node;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
-import io.selvedge.replication.gossip.BoundedCache;
+import io.selvedge.ratelimit.BoundedCache;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.HubSendLimiter;
 import io.selvedge.replication.gossip.RateClass;

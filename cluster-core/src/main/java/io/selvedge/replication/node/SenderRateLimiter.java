@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.node;
 
+import io.selvedge.ratelimit.TokenBucket;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.SignedDatagram;
-import io.selvedge.replication.gossip.TokenBucket;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -11,6 +11,7 @@ import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
+import io.selvedge.ratelimit.Quota;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.RecordVerifier;

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
+import io.selvedge.ratelimit.Quota;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;

@@ -9,6 +9,7 @@ import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
+import io.selvedge.ratelimit.Quota;
 import io.selvedge.replication.gossip.Gossip.Nearness;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.index.ScopeHashes;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordType;
+import io.selvedge.ratelimit.Quota;
 import io.selvedge.replication.gossip.Gossip.Nearness;
 import io.selvedge.replication.index.IndexEntry;
 import io.selvedge.replication.record.SignedRecord;

@@ -15,7 +15,7 @@ import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
-import io.selvedge.replication.gossip.Quota;
+import io.selvedge.ratelimit.Quota;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.Rosters;
 import io.selvedge.replication.trust.Subscriptions;

@@ -3,7 +3,7 @@
 package io.selvedge.node.replication;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.replication.gossip.BoundedCache;
+import io.selvedge.ratelimit.BoundedCache;
 import io.selvedge.replication.record.Sha256;
 import java.time.Duration;
 import java.time.Instant;

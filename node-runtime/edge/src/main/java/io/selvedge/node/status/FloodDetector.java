@@ -3,7 +3,7 @@
 package io.selvedge.node.status;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.replication.gossip.BoundedCache;
+import io.selvedge.ratelimit.BoundedCache;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.RateClass;
 import io.selvedge.replication.node.SenderRateLimiter;

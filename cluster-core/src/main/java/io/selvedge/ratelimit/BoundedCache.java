@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-package io.selvedge.replication.gossip;
+package io.selvedge.ratelimit;
 
 import java.util.LinkedHashMap;
 import java.util.function.Function;

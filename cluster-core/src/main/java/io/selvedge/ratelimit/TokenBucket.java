@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-package io.selvedge.replication.gossip;
+package io.selvedge.ratelimit;
 
 import java.time.Instant;
 
@@ -39,7 +39,7 @@ public final class TokenBucket {
     }
 
     /** Has another burst from now on; by as much as that is larger, more may be taken at once. */
-    void resize(long next) {
+    public void resize(long next) {
         milliTokens += Math.max(0, next - burst) * MILLIS;
         burst = next;
     }
