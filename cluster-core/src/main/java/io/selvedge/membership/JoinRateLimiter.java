@@ -4,8 +4,9 @@ package io.selvedge.membership;
 
 import akka.actor.Address;
 import io.selvedge.model.IpAddress;
-import java.time.Duration;
-import java.util.LinkedHashMap;
+import io.selvedge.ratelimit.FloodLimits;
+import io.selvedge.ratelimit.KeyedLimiter;
+import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -16,16 +17,8 @@ import java.util.stream.Collectors;
  * message names, which {@link ArteryTls} proves. Thread-safe.
  */
 final class JoinRateLimiter {
-    /** Less than an edge pauses, and than any node waits before it forms a cluster. */
-    static final Duration BETWEEN = Duration.ofSeconds(2);
-
-    /** What has waited for a connection comes together. */
-    static final int AT_ONCE = 3;
-
-    private static final int NODES_MAX = 4_096;
-
-    /** By host, when all that it asked is paid for. */
-    private final LinkedHashMap<String, Long> paidAt = new LinkedHashMap<>();
+    private final KeyedLimiter<String> requests =
+            new KeyedLimiter<>(FloodLimits.CLUSTER_JOINS, FloodLimits.MAX_JOIN_SENDERS);
 
     private Set<String> cloud = Set.of();
 
@@ -40,17 +33,6 @@ final class JoinRateLimiter {
 
     synchronized boolean allows(Address node, long nanos) {
         var host = node.getHost().orElse("");
-        if (isCloud(host)) {
-            return true;
-        }
-        long owed = Math.max(0, paidAt.getOrDefault(host, nanos) - nanos) + BETWEEN.toNanos();
-        if (owed > AT_ONCE * BETWEEN.toNanos()) {
-            return false;
-        }
-        paidAt.putLast(host, nanos + owed);
-        if (paidAt.size() > NODES_MAX) {
-            paidAt.pollFirstEntry();
-        }
-        return true;
+        return isCloud(host) || requests.bucket(host).tryTakeWhole(Instant.EPOCH.plusNanos(nanos));
     }
 }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.ratelimit;
 
+import java.util.function.Consumer;
 import java.util.LinkedHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -34,5 +35,9 @@ public final class BoundedCache<K, V> {
         var computed = compute.apply(key);
         put(key, computed);
         return computed;
+    }
+
+    void forEach(Consumer<V> action) {
+        values.values().forEach(action);
     }
 }

@@ -7,23 +7,23 @@ package io.selvedge.ratelimit;
  *
  * @param recordsMax the slots held at once
  * @param bytesMax their sizes, summed
- * @param perSecond the records taken in a second, over time; one that replaces another counts twice
- * @param burst the records taken in at once
+ * @param rate the records that are accepted; a record that replaces another record costs two tokens
  */
-public record Quota(int recordsMax, long bytesMax, int perSecond, int burst) {
+public record Quota(int recordsMax, long bytesMax, Rate rate) {
     /** A writer of whom nothing is known: room for a grant's worth of records, no more. */
-    public static final Quota STRANGER = new Quota(16, 64 << 10, 4, 200);
+    public static final Quota STRANGER = new Quota(16, 64 << 10, new Rate(4, 1, 200));
 
     /**
      * Each of its records has all who keep it plan anew; of those that come too fast, a later
      * comparison brings the last.
      */
-    public static final Quota NODE = new Quota(128, 1 << 20, 4, 32);
+    public static final Quota NODE = new Quota(128, 1 << 20, new Rate(4, 1, 32));
 
-    public static final Quota AUTHORITY = new Quota(1_000_000, 512 << 20, 10_000, 1_000_000);
+    public static final Quota AUTHORITY =
+            new Quota(1_000_000, 512 << 20, new Rate(10_000, 1, 1_000_000));
 
     public Quota {
-        if (recordsMax <= 0 || bytesMax <= 0 || perSecond <= 0 || burst <= 0) {
+        if (recordsMax <= 0 || bytesMax <= 0 || rate.tokens() <= 0 || rate.burst() <= 0) {
             throw new IllegalArgumentException("a quota is above zero");
         }
     }
@@ -32,7 +32,7 @@ public record Quota(int recordsMax, long bytesMax, int perSecond, int burst) {
      * A hub, which observes each of so many nodes: several times at once, and then twice a minute.
      */
     public static Quota ofHub(int nodes) {
-        return new Quota(100_000, 64 << 20, 16 + nodes / 16, 64 + 8 * nodes);
+        return new Quota(100_000, 64 << 20, new Rate(16 + nodes / 16, 1, 64 + 8 * nodes));
     }
 
     /**
@@ -41,10 +41,8 @@ public record Quota(int recordsMax, long bytesMax, int perSecond, int burst) {
      */
     public static Quota betweenHubs(int nodes) {
         var hub = ofHub(nodes);
-        return new Quota(
-                hub.recordsMax,
-                hub.bytesMax,
-                NODE.perSecond + nodes / 256,
-                Math.max(NODE.burst, 8 * nodes));
+        int burst = Math.max(NODE.rate.burst(), 8 * nodes);
+        var rate = new Rate(NODE.rate.tokens() + nodes / 256, 1, burst);
+        return new Quota(hub.recordsMax, hub.bytesMax, rate);
     }
 }

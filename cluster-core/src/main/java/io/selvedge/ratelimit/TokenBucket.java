@@ -4,47 +4,89 @@ package io.selvedge.ratelimit;
 
 import java.time.Instant;
 
-/** An allowance that grows with time up to a burst. May be overdrawn by what is taken last. */
+/**
+ * A token bucket that starts full and refills continuously. The balance can become negative, so a
+ * caller can admit work first and charge its cost afterwards. A clock that jumps back adds no
+ * tokens, and a clock that jumps ahead adds at most one burst.
+ */
 public final class TokenBucket {
-    private static final long MILLIS = 1_000;
+    private final Rate rate;
 
-    private final long perSecond;
-    private long burst;
-    private long milliTokens;
-    private long filled;
+    /** The capacity, in the units of {@link #balance}. */
+    private long capacity;
 
-    public TokenBucket(long perSecond, long burst, Instant now) {
-        this.perSecond = perSecond;
-        this.burst = burst;
-        this.milliTokens = burst * MILLIS;
-        this.filled = now.toEpochMilli();
+    /** The tokens times the milliseconds of the rate's period, so that refilling never rounds. */
+    private long balance;
+
+    private long refilledAt;
+
+    public TokenBucket(Rate rate, Instant now) {
+        this.rate = rate;
+        this.capacity = units(rate.burst());
+        this.balance = capacity;
+        this.refilledAt = now.toEpochMilli();
     }
 
-    /** A clock that jumps back gives nothing, and one that jumps ahead no more than a burst. */
+    /** Returns whether the balance is zero or negative. */
     public boolean isEmpty(Instant now) {
-        long elapsed = Math.max(0, now.toEpochMilli() - filled);
-        long full = burst * MILLIS;
-        long grown =
-                elapsed > (full - milliTokens) / perSecond
-                        ? full
-                        : milliTokens + elapsed * perSecond;
-        milliTokens = Math.min(full, grown);
-        filled = now.toEpochMilli();
-        return milliTokens <= 0;
+        return refill(now) <= 0;
     }
 
-    /** How many times one may be taken before it is empty. */
+    /** Returns the number of single tokens that can be taken before the bucket is empty. */
     public long left(Instant now) {
-        return isEmpty(now) ? 0 : Math.ceilDiv(milliTokens, MILLIS);
+        return Math.max(0, Math.ceilDiv(refill(now), units(1)));
     }
 
-    /** Has another burst from now on; by as much as that is larger, more may be taken at once. */
-    public void resize(long next) {
-        milliTokens += Math.max(0, next - burst) * MILLIS;
-        burst = next;
+    /** Returns the milliseconds until the bucket contains these tokens in full; 0 if it does. */
+    public long millisUntil(long tokens, Instant now) {
+        return Math.max(0, Math.ceilDiv(units(tokens) - refill(now), rate.tokens()));
     }
 
+    /** Takes tokens, even if the balance becomes negative. A negative number is a refund. */
     public void take(long tokens) {
-        milliTokens -= tokens * MILLIS;
+        balance -= units(tokens);
+    }
+
+    /** Takes tokens unless the bucket is empty, and returns whether they were taken. */
+    public boolean tryTake(long tokens, Instant now) {
+        if (isEmpty(now)) {
+            return false;
+        }
+        take(tokens);
+        return true;
+    }
+
+    /** Takes one token if a whole token is available, so the balance never becomes negative. */
+    public boolean tryTakeWhole(Instant now) {
+        return millisUntil(1, now) == 0 && tryTake(1, now);
+    }
+
+    /** Takes tokens, but stops at a balance of zero. */
+    public void drain(long tokens, Instant now) {
+        balance = Math.max(0, refill(now) - units(tokens));
+    }
+
+    /**
+     * Sets the capacity to the rate's burst plus a reserve, and returns this bucket. An increase is
+     * available immediately.
+     */
+    public TokenBucket withReserve(long tokens) {
+        long next = units(rate.burst() + tokens);
+        balance += Math.max(0, next - capacity);
+        capacity = next;
+        return this;
+    }
+
+    private long refill(Instant now) {
+        long elapsed = Math.max(0, now.toEpochMilli() - refilledAt);
+        // Compares by division, because the product can overflow after a long idle time.
+        boolean full = elapsed > (capacity - balance) / rate.tokens();
+        balance = full ? capacity : Math.min(capacity, balance + elapsed * rate.tokens());
+        refilledAt = now.toEpochMilli();
+        return balance;
+    }
+
+    private long units(long tokens) {
+        return tokens * rate.seconds() * 1_000;
     }
 }

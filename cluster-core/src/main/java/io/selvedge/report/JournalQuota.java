@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.report;
 
+import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.TokenBucket;
 import io.selvedge.wire.ReportMessage;
 import io.selvedge.wire.ReportMessage.FromNode;
@@ -14,26 +15,11 @@ import org.jspecify.annotations.Nullable;
  * of which is an event and rows of the audit, for ever. Owned by one thread.
  */
 public final class JournalQuota {
-    static final int PER_SECOND = 12;
-    static final int AT_ONCE = 64;
-
-    /** More, for batches come late, and twice. */
-    static final int GRANTED_PER_SECOND = PER_SECOND * 4 / 3;
-
-    static final int GRANTED_AT_ONCE = 2 * AT_ONCE;
-
     /** What a message's commit costs. */
     static final int COMMIT = 4;
 
     /** The same for a new epoch, which an honest node asks for once in the life of its disk. */
     static final int EPOCH = 28;
-
-    /**
-     * The messages that a gateway looks at: twice what the share has room for, as some come again.
-     */
-    public static final int MESSAGES_PER_SECOND = 2 * PER_SECOND / COMMIT;
-
-    public static final int MESSAGES_AT_ONCE = 2 * AT_ONCE / COMMIT;
 
     private final TokenBucket left;
     private final Consumer<FromNode> journaled;
@@ -49,13 +35,13 @@ public final class JournalQuota {
 
     /** What a node keeps to. */
     static JournalQuota kept() {
-        return new JournalQuota(new TokenBucket(PER_SECOND, AT_ONCE, Instant.EPOCH), _ -> {});
+        return new JournalQuota(new TokenBucket(FloodLimits.JOURNAL_SEND, Instant.EPOCH), _ -> {});
     }
 
     /** What a gateway holds it to. */
     static JournalQuota granted(Consumer<FromNode> journaled) {
         return new JournalQuota(
-                new TokenBucket(GRANTED_PER_SECOND, GRANTED_AT_ONCE, Instant.EPOCH), journaled);
+                new TokenBucket(FloodLimits.JOURNAL_RECEIVE, Instant.EPOCH), journaled);
     }
 
     public boolean isSpent(Instant now) {

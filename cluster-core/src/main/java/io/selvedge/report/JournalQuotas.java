@@ -2,9 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.report;
 
+import static io.selvedge.ratelimit.FloodLimits.MAX_SENDERS;
+
 import io.selvedge.model.Subject;
 import io.selvedge.ratelimit.BoundedCache;
-import io.selvedge.replication.gossip.HubReportLimiter;
+import io.selvedge.ratelimit.FloodLimits;
+import io.selvedge.ratelimit.KeyedLimiter;
 import io.selvedge.wire.ReportMessage.FromNode;
 
 /** The share of each node at a gateway. Owned by one thread. */
@@ -12,12 +15,14 @@ public final class JournalQuotas {
     /** For each node: a connector that starts tells of each tunnel more than once. */
     static final int HUB_RESERVE = 8;
 
-    private static final int NODES_MAX = 16_384;
+    private final BoundedCache<Subject, JournalQuota> ofNodes = new BoundedCache<>(MAX_SENDERS);
+    private final BoundedCache<Subject, JournalQuota> ofHubs = new BoundedCache<>(MAX_SENDERS);
 
-    private final BoundedCache<Subject, JournalQuota> ofNodes = new BoundedCache<>(NODES_MAX);
-    private final BoundedCache<Subject, JournalQuota> ofHubs = new BoundedCache<>(NODES_MAX);
-    private final HubReportLimiter hubs =
-            new HubReportLimiter(JournalQuota.GRANTED_PER_SECOND, JournalQuota.GRANTED_AT_ONCE);
+    /**
+     * The quotas of cloud nodes. A cloud node reports on thousands of tunnels, so it has an edge's
+     * quota, plus a reserve by the size of the fabric, plus the cost of what other nodes report.
+     */
+    private final KeyedLimiter<Subject> hubs = new KeyedLimiter<>(FloodLimits.JOURNAL_RECEIVE);
 
     /** Of an edge or a cloud agent. */
     public JournalQuota of(Subject node) {
@@ -26,7 +31,7 @@ public final class JournalQuotas {
 
     /** Of a hub in a fabric of so many nodes. */
     public JournalQuota ofHub(Subject hub, int nodes) {
-        var allowance = hubs.of(hub, (long) HUB_RESERVE * nodes);
+        var allowance = hubs.bucket(hub).withReserve((long) HUB_RESERVE * nodes);
         return ofHubs.get(hub, _ -> new JournalQuota(allowance, _ -> {}));
     }
 
@@ -35,6 +40,6 @@ public final class JournalQuotas {
      * of its tunnels.
      */
     public void journaled(FromNode message) {
-        hubs.news(JournalQuota.cost(message));
+        hubs.creditAll(JournalQuota.cost(message));
     }
 }

@@ -22,9 +22,6 @@ public record OutboxSettings(
         Duration resendMin,
         Duration resendMax,
         RateClass tier) {
-    /** In the long run: the default window, twice. */
-    public static final int BATCHES_PER_SECOND = 32;
-
     public static final OutboxSettings DEFAULT =
             new OutboxSettings(
                     1 << 20,

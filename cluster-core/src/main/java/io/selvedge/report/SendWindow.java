@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.report;
 
-import io.selvedge.replication.gossip.GossipSettings;
-import io.selvedge.replication.gossip.HubSendLimiter;
+import io.selvedge.ratelimit.FloodLimits;
+import io.selvedge.ratelimit.Throttle;
 import io.selvedge.wire.ReportMessage;
 import io.selvedge.wire.ReportMessage.Batch;
 import io.selvedge.wire.ReportMessage.FromNode;
@@ -21,13 +21,10 @@ import java.util.List;
  * never as many as a hub takes for a flood. Times are milliseconds of a clock that never jumps.
  */
 final class SendWindow {
-    /** Batches a second of a hub with the authority, below the kernel's limit. */
-    static final int HUBS_PEAK = 128;
-
     private final OutboxSettings settings;
 
     private final Deque<Flight> flights = new ArrayDeque<>();
-    private final HubSendLimiter pace;
+    private final Throttle pace;
     private final JournalQuota share = JournalQuota.kept();
     private long sentUpTo;
     private long wait;
@@ -39,10 +36,9 @@ final class SendWindow {
 
     SendWindow(OutboxSettings settings) {
         this.settings = settings;
-        this.pace =
-                new HubSendLimiter(
-                        OutboxSettings.BATCHES_PER_SECOND,
-                        settings.tier().isPaced() ? GossipSettings.TO_HUB_PEAK : HUBS_PEAK);
+        var peak =
+                settings.tier().isPaced() ? FloodLimits.PEAK_SEND : FloodLimits.AUTHORITY_PEAK_SEND;
+        this.pace = new Throttle(FloodLimits.REPORT_SEND, peak);
         this.wait = settings.resendMin().toMillis();
     }
 
@@ -119,7 +115,7 @@ final class SendWindow {
                         row.getFirst().first(),
                         row.stream().map(StoredReport::what).toList());
         flights.add(new Flight(batch, sentUpTo));
-        pace.sent();
+        pace.take();
         share.spend(batch);
         return batch;
     }

@@ -13,6 +13,7 @@ import akka.cluster.InternalClusterAction;
 import akka.testkit.javadsl.TestKit;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.model.IpAddress;
+import io.selvedge.ratelimit.FloodLimits;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -23,10 +24,10 @@ class JoinRateLimiterTest {
 
     @Test
     void i4_whoAsksWithoutEndHoldsNobodyElseUp() {
-        assertThat(allowed("100.71.0.12", 0)).isEqualTo(JoinRateLimiter.AT_ONCE);
-        assertThat(allowed("100.71.0.13", 0)).isEqualTo(JoinRateLimiter.AT_ONCE);
+        assertThat(allowed("100.71.0.12", 0)).isEqualTo(FloodLimits.CLUSTER_JOINS.burst());
+        assertThat(allowed("100.71.0.13", 0)).isEqualTo(FloodLimits.CLUSTER_JOINS.burst());
         assertThat(allowed("100.71.0.12", 2)).isEqualTo(2);
-        assertThat(allowed("100.71.0.12", 1_000)).isEqualTo(JoinRateLimiter.AT_ONCE);
+        assertThat(allowed("100.71.0.12", 1_000)).isEqualTo(FloodLimits.CLUSTER_JOINS.burst());
     }
 
     @Test
@@ -56,14 +57,14 @@ class JoinRateLimiterTest {
                     instanceof ActorIdentity)) {
                 answers++;
             }
-            assertThat(answers).isBetween(JoinRateLimiter.AT_ONCE, 100);
+            assertThat(answers).isBetween(FloodLimits.CLUSTER_JOINS.burst(), 100);
         } finally {
             TestKit.shutdownActorSystem(system);
         }
     }
 
     private long allowed(String host, int pauses) {
-        long nanos = JoinRateLimiter.BETWEEN.multipliedBy(pauses).toNanos();
+        long nanos = Duration.ofSeconds(FloodLimits.CLUSTER_JOINS.seconds()).multipliedBy(pauses).toNanos();
         return IntStream.range(0, 100)
                 .filter(port -> pace.allows(new Address("akka", "selvedge", host, port), nanos))
                 .count();

@@ -2,8 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.report;
 
-import static io.selvedge.replication.gossip.GossipSettings.TO_HUB_AT_ONCE;
-import static io.selvedge.replication.gossip.GossipSettings.TO_HUB_BURST;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Cause;
@@ -14,7 +12,7 @@ import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Report.Way;
 import io.selvedge.model.Subject;
 import io.selvedge.model.TimestampedReport;
-import io.selvedge.replication.gossip.GossipSettings;
+import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.replication.gossip.RateClass;
 import io.selvedge.testing.TestKeys;
 import io.selvedge.wire.ReportMessage;
@@ -121,10 +119,10 @@ class OutboxTest {
             }
             assertThat(sent)
                     .isLessThanOrEqualTo(
-                            TO_HUB_BURST + 1 + (int) millis * SendWindow.HUBS_PEAK / 1_000);
+                            FloodLimits.PEAK_SEND.burst() + 1 + (int) millis * FloodLimits.AUTHORITY_PEAK_SEND.tokens() / 1_000);
         }
 
-        int allowed = TO_HUB_AT_ONCE + 60 * OutboxSettings.BATCHES_PER_SECOND;
+        int allowed = FloodLimits.GOSSIP_SEND.burst() + 60 * FloodLimits.REPORT_SEND.tokens();
         assertThat(sent).isBetween(allowed - 2, allowed + 1);
         assertThat(outbox.silences()).isZero();
     }
@@ -148,7 +146,7 @@ class OutboxTest {
                 sent++;
             }
         }
-        int allowed = TO_HUB_BURST + 2 * GossipSettings.TO_HUB_PEAK;
+        int allowed = FloodLimits.PEAK_SEND.burst() + 2 * FloodLimits.PEAK_SEND.tokens();
         assertThat(sent).isBetween(allowed - 2, allowed + 1);
     }
 

@@ -3,6 +3,7 @@
 package io.selvedge.replication.gossip;
 
 import io.selvedge.model.RecordType;
+import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.TokenBucket;
 import io.selvedge.replication.index.IndexEntry;
 import io.selvedge.replication.index.RecordSet;
@@ -15,13 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Sends new records on at once: to a few neighbours, each of whom does the same. */
 final class EagerPush {
-    /** Services from hubs that are passed on: at once, and in each second. */
-    static final int SERVICES_AT_ONCE = 32;
-
-    private static final int SERVICES_PER_SECOND = 8;
-
-    private final TokenBucket services =
-            new TokenBucket(SERVICES_PER_SECOND, SERVICES_AT_ONCE, Instant.EPOCH);
+    private final TokenBucket services = new TokenBucket(FloodLimits.SERVICE_PUSH, Instant.EPOCH);
     private final RecordSet records;
     private final ReplicatedScopes kept;
     private final Neighbourhood neighbourhood;
@@ -82,10 +77,6 @@ final class EagerPush {
         if (kept.all() || !index.scope().isShelf() || !from.nearness().hub()) {
             return false;
         }
-        if (services.isEmpty(turn.now)) {
-            return true;
-        }
-        services.take(1);
-        return false;
+        return !services.tryTake(1, turn.now);
     }
 }

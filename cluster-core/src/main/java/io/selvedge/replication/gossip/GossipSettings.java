@@ -2,7 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.gossip;
 
+import io.selvedge.ratelimit.Rate;
+import io.selvedge.ratelimit.TokenBucket;
 import java.time.Duration;
+import java.time.Instant;
 
 /**
  * The bounds of gossip.
@@ -27,26 +30,6 @@ public record GossipSettings(
         int fanOut,
         int pushPerSite,
         int refusedMax) {
-    /**
-     * Datagrams that an edge or a cloud agent sends to a hub: in the long run, and to catch up. A
-     * hub has thousands of edges, and takes more for a flood.
-     */
-    public static final int TO_HUB_PER_SECOND = 16;
-
-    public static final int TO_HUB_AT_ONCE = 2_048;
-
-    /**
-     * A second, while it catches up, and of a {@link RateClass#CONNECTOR} always: so many cost a
-     * hub a twentieth of a processor.
-     */
-    public static final int TO_HUB_PEAK = 32;
-
-    /** What a hub holds them to: their summaries come on top. */
-    public static final int HUB_HEARS = TO_HUB_PEAK * 9 / 8;
-
-    /** Before that pace holds: one for each member of a large Community. */
-    public static final int TO_HUB_BURST = 128;
-
     public static final GossipSettings DEFAULT =
             new GossipSettings(
                     Duration.ofMillis(500),
@@ -69,5 +52,15 @@ public record GossipSettings(
                 || refusedMax <= 0) {
             throw new IllegalArgumentException("a bound of gossip is not above zero");
         }
+    }
+
+    /** Returns the bytes that a node accepts per sender: 25% above an honest sender's budget. */
+    public Rate receiveRate() {
+        return Rate.perSecond(1_250L * budgetBytes / tick.toMillis(), 4L * budgetBytes);
+    }
+
+    /** Returns a full bucket that refills by the given number of bytes in each tick. */
+    TokenBucket bucketPerTick(int bytes, Instant now) {
+        return new TokenBucket(Rate.perSecond(bytes * 1_000L / tick.toMillis(), bytes), now);
     }
 }

@@ -4,6 +4,8 @@ package io.selvedge.replication.gossip;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Subject;
+import io.selvedge.ratelimit.FloodLimits;
+import io.selvedge.ratelimit.Throttle;
 import io.selvedge.ratelimit.TokenBucket;
 import io.selvedge.replication.gossip.Gossip.Nearness;
 import io.selvedge.replication.index.ScopeHashes;
@@ -19,20 +21,6 @@ final class Neighbour {
 
     private static final int BACK_OFF_TICKS_MAX = 32;
 
-    /** Records with a broken signature; one that verifies what it takes in sends none. */
-    private static final int FORGERIES = 16;
-
-    /** Dead records, each verified in vain: who was away has some, until it hears of their end. */
-    static final int DEAD_AT_ONCE = 256;
-
-    static final int DEAD_PER_SECOND = 16;
-
-    /**
-     * The effort that answering it may take a second, in things looked at: a few percent of a core
-     * of a connector, and more than two connectors of ten thousand nodes need to agree.
-     */
-    private static final int EFFORT = 50_000;
-
     /** An edge has fewer scopes to compare. */
     private static final int DEARER_FOR_EDGES = 5;
 
@@ -43,7 +31,7 @@ final class Neighbour {
     private final TokenBucket forgeries;
     private final TokenBucket dead;
     private final TokenBucket effort;
-    private @Nullable HubSendLimiter toHub;
+    private @Nullable Throttle toHub;
 
     private Nearness nearness;
     private boolean told;
@@ -76,18 +64,17 @@ final class Neighbour {
             Subject id,
             Nearness nearness,
             GossipSettings settings,
-            @Nullable HubSendLimiter toHub,
+            @Nullable Throttle toHub,
             Instant now) {
         this.id = id;
         this.nearness = nearness;
         this.settings = settings;
         this.outbox = new PushQueue(settings.waitingMax());
-        long perSecond = Math.max(1, settings.budgetBytes() * 1_000L / settings.tick().toMillis());
-        this.allowance = new TokenBucket(perSecond, settings.budgetBytes(), now);
-        this.forgeries = new TokenBucket(1, FORGERIES, now);
-        this.dead = new TokenBucket(DEAD_PER_SECOND, DEAD_AT_ONCE, now);
+        this.allowance = settings.bucketPerTick(settings.budgetBytes(), now);
+        this.forgeries = new TokenBucket(FloodLimits.FORGED_RECORDS, now);
+        this.dead = new TokenBucket(FloodLimits.OBSOLETE_RECORDS, now);
         this.toHub = toHub;
-        this.effort = new TokenBucket(EFFORT, EFFORT, now);
+        this.effort = new TokenBucket(FloodLimits.GOSSIP_EFFORT, now);
     }
 
     Subject id() {
@@ -99,7 +86,7 @@ final class Neighbour {
     }
 
     /** Takes in where it is now; a neighbour that is told of anew is asked at once again. */
-    void meet(Nearness now, @Nullable HubSendLimiter pace) {
+    void meet(Nearness now, @Nullable Throttle pace) {
         toHub = pace;
         nearness = now;
         unanswered = 0;
@@ -243,8 +230,8 @@ final class Neighbour {
         allowance.take(bytes);
         if (toHub != null) {
             switch (sender) {
-                case EDGE, AGENT -> toHub.sent();
-                case CONNECTOR -> toHub.sentForMany();
+                case EDGE, AGENT -> toHub.take();
+                case CONNECTOR -> toHub.takePeakOnly();
                 case AUTHORITY -> {}
             }
         }
@@ -256,10 +243,10 @@ final class Neighbour {
     }
 
     boolean affords(SyncPhase step, Instant now) {
-        return effort.left(now) > step.reserve(EFFORT)
+        return effort.left(now) > step.reserve(FloodLimits.GOSSIP_EFFORT.burst())
                 && allowance.left(now) > step.reserve(settings.budgetBytes())
                 && (debt == null || debt.affords(step, now))
-                && (toHub == null || toHub.left(now) > step.reserve(GossipSettings.TO_HUB_BURST));
+                && (toHub == null || toHub.left(now) > step.reserve(FloodLimits.PEAK_SEND.burst()));
     }
 
     void costs(int thingsLookedAt) {

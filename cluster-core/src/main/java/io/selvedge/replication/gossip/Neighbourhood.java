@@ -5,6 +5,8 @@ package io.selvedge.replication.gossip;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Subject;
+import io.selvedge.ratelimit.FloodLimits;
+import io.selvedge.ratelimit.Throttle;
 import io.selvedge.ratelimit.TokenBucket;
 import io.selvedge.replication.gossip.Gossip.Send;
 import io.selvedge.replication.index.Buckets;
@@ -52,12 +54,12 @@ final class Neighbourhood {
     private final LinkedHashSet<Neighbour> stalled = new LinkedHashSet<>();
     private final LinkedHashSet<Neighbour> differing = new LinkedHashSet<>();
     private final LinkedHashSet<Neighbour> uncompared = new LinkedHashSet<>();
-    private final Map<Subject, HubSendLimiter> toHubs = new HashMap<>();
+    private final Map<Subject, Throttle> toHubs = new HashMap<>();
 
     /** Also of those who are gone: a new tunnel forgives nothing. */
     private final Map<Subject, ResponseBudget> debts = new HashMap<>();
 
-    private @Nullable TokenBucket total;
+    private final TokenBucket total;
     private Function<Subject, ScopeAcl> clearances = _ -> ScopeAcl.ALL;
     private long clearancesTold;
     private String site = "";
@@ -69,6 +71,7 @@ final class Neighbourhood {
         this.kept = kept;
         this.records = records;
         this.settings = settings;
+        this.total = settings.bucketPerTick(settings.totalBytes(), Instant.EPOCH);
     }
 
     @Nullable Neighbour get(@Nullable Subject id) {
@@ -126,15 +129,12 @@ final class Neighbourhood {
     }
 
     /** The same when it is met again: the hub has gone on counting. */
-    private @Nullable HubSendLimiter toHub(Subject node, Gossip.Nearness nearness) {
+    private @Nullable Throttle toHub(Subject node, Gossip.Nearness nearness) {
         if (!nearness.hub()) {
             return null;
         }
         return toHubs.computeIfAbsent(
-                node,
-                _ ->
-                        new HubSendLimiter(
-                                GossipSettings.TO_HUB_PER_SECOND, GossipSettings.TO_HUB_PEAK));
+                node, _ -> new Throttle(FloodLimits.GOSSIP_SEND, FloodLimits.PEAK_SEND));
     }
 
     /**
@@ -336,20 +336,13 @@ final class Neighbourhood {
     }
 
     private boolean maySend(Neighbour to, GossipEffects turn) {
-        if (total == null) {
-            long perSecond =
-                    Math.max(1, settings.totalBytes() * 1_000L / settings.tick().toMillis());
-            total = new TokenBucket(perSecond, settings.totalBytes(), turn.now);
-        }
         return !total.isEmpty(turn.now) && to.maySend(turn.now);
     }
 
     private void emit(Neighbour to, GossipMessage message, GossipEffects turn) {
         int bytes = GossipCodec.size(message) + SignedDatagram.OVERHEAD;
-        to.spend(Math.max(SignedDatagram.COST_MIN, bytes), tier);
-        if (total != null) {
-            total.take(bytes);
-        }
+        to.spend(SignedDatagram.cost(bytes), tier);
+        total.take(bytes);
         turn.sends.add(new Send(to.id(), message));
     }
 }

@@ -25,7 +25,7 @@ public enum RateClass {
         return this == CONNECTOR || this == AUTHORITY;
     }
 
-    /** Whether it keeps a {@link HubSendLimiter}, and hubs hold it to that. */
+    /** Returns whether the node throttles its traffic to cloud nodes, which enforce that rate. */
     public boolean isPaced() {
         return this != AUTHORITY;
     }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.gossip;
 
+import io.selvedge.ratelimit.FloodLimits;
 import java.time.Instant;
 
 /**
@@ -11,12 +12,12 @@ import java.time.Instant;
  */
 final class ResponseBudget {
     /** Forgiven each second: a dozen datagrams, and its share in ten minutes. */
-    private static final long TRICKLE = 12L * SignedDatagram.COST_MIN;
+    private static final long TRICKLE = FloodLimits.RESPONSE_BYTES.tokens();
 
     private static final long SHARE_SECONDS = 600;
 
     /** For comparisons, however small its share. */
-    private static final long SLACK = 64L * SignedDatagram.COST_MIN;
+    private static final long SLACK = FloodLimits.RESPONSE_BYTES.burst();
 
     private long owed;
     private long share;

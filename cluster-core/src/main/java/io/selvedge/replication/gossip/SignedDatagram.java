@@ -24,6 +24,11 @@ public final class SignedDatagram {
     /** What one counts at least, in bytes, between two nodes: a small one costs signatures, too. */
     public static final int COST_MIN = 1_024;
 
+    /** Returns the bytes that rate limits charge for a datagram of the given size. */
+    public static int cost(int bytes) {
+        return Math.max(COST_MIN, bytes);
+    }
+
     private final Envelope envelope;
 
     private SignedDatagram(Envelope envelope) {

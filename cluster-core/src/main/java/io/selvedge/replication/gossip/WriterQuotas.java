@@ -3,6 +3,7 @@
 package io.selvedge.replication.gossip;
 
 import io.selvedge.model.RecordKey;
+import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.Quota;
 import io.selvedge.ratelimit.TokenBucket;
 import io.selvedge.replication.index.RecordSet;
@@ -18,15 +19,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Says whether a writer may have one more record taken in. Writers without a quota of their own are
  * strangers: each has {@link Quota#STRANGER}, and all of them together one rate and {@value
- * #STRANGERS_BYTES_MAX} bytes. Nothing that is held is ever given up for it.
+ * FloodLimits#MAX_UNKNOWN_WRITER_BYTES} bytes. Nothing that is held is ever given up for it.
  */
 final class WriterQuotas {
-    static final long STRANGERS_BYTES_MAX = 1 << 20;
-
     private final RecordSet records;
     private final Map<Allowed, TokenBucket> rates = new HashMap<>();
     private Function<RecordKey, @Nullable Quota> known = _ -> null;
-    private @Nullable TokenBucket strangersRate;
+    private final TokenBucket strangersRate = new TokenBucket(Quota.STRANGER.rate(), Instant.EPOCH);
     private long strangersBytes;
     private long counted = -1;
 
@@ -55,7 +54,7 @@ final class WriterQuotas {
         }
         if (share.bytes() + grows > quota.bytesMax()
                 || (held == null && share.records() >= quota.recordsMax())
-                || (own == null && strangersBytes() + grows > STRANGERS_BYTES_MAX)) {
+                || (own == null && strangersBytes() + grows > FloodLimits.MAX_UNKNOWN_WRITER_BYTES)) {
             return Refusal.FULL;
         }
         return rate(writer, own, now).isEmpty(now) ? Refusal.RATE : null;
@@ -72,16 +71,10 @@ final class WriterQuotas {
     }
 
     private TokenBucket rate(RecordKey writer, @Nullable Quota own, Instant now) {
-        if (own != null) {
-            return rates.computeIfAbsent(
-                    new Allowed(writer, own),
-                    _ -> new TokenBucket(own.perSecond(), own.burst(), now));
-        }
-        if (strangersRate == null) {
-            strangersRate =
-                    new TokenBucket(Quota.STRANGER.perSecond(), Quota.STRANGER.burst(), now);
-        }
-        return strangersRate;
+        return own == null
+                ? strangersRate
+                : rates.computeIfAbsent(
+                        new Allowed(writer, own), _ -> new TokenBucket(own.rate(), now));
     }
 
     /** Counted anew only after something changed: who floods a full store costs no count. */

@@ -6,8 +6,9 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
 import io.selvedge.ratelimit.BoundedCache;
+import io.selvedge.ratelimit.FloodLimits;
+import io.selvedge.ratelimit.KeyedLimiter;
 import io.selvedge.replication.gossip.GossipSettings;
-import io.selvedge.replication.gossip.HubSendLimiter;
 import io.selvedge.replication.gossip.RateClass;
 import io.selvedge.replication.gossip.Refusal;
 import io.selvedge.replication.gossip.SignedDatagram;
@@ -45,20 +46,17 @@ final class DatagramGate {
     private final BoundedCache<Bytes, Boolean> proven = new BoundedCache<>(PROVEN_MAX);
 
     private final Verifier verifier;
-    private final SenderRateLimiter<Subject> rates;
+    private final KeyedLimiter<Subject> rates;
 
-    /** Of those who keep a {@link HubSendLimiter} towards this node. */
-    private final SenderRateLimiter<Subject> paces =
-            SenderRateLimiter.counting(
-                    GossipSettings.HUB_HEARS,
-                    GossipSettings.TO_HUB_BURST + GossipSettings.HUB_HEARS);
+    /** Limits the datagrams of nodes that must throttle their traffic to this node. */
+    private final KeyedLimiter<Subject> paces = new KeyedLimiter<>(FloodLimits.GOSSIP_RECEIVE);
 
     private final Subject self;
 
     DatagramGate(Subject self, Verifier verifier, GossipSettings settings) {
         this.self = self;
         this.verifier = verifier;
-        this.rates = SenderRateLimiter.of(settings);
+        this.rates = new KeyedLimiter<>(settings.receiveRate());
     }
 
     sealed interface Answer {}
@@ -80,7 +78,8 @@ final class DatagramGate {
                 return new TurnedAway(Refusal.WRONG_KEY, "not signed with the key of its grant");
             }
             boolean paced = isHub(view, self) && RateClass.of(grant.payload()).isPaced();
-            if (!rates.take(from, bytes.size(), now) || (paced && !paces.take(from, 0, now))) {
+            if (!rates.tryTake(from, SignedDatagram.cost(bytes.size()), now)
+                    || (paced && !paces.tryTake(from, 1, now))) {
                 return new TurnedAway(Refusal.RATE, "its sender sends too much");
             }
             var message = datagram.message(proven.get(bytes) == null ? verifier : KNOWN);
@@ -103,7 +102,7 @@ final class DatagramGate {
         if (isHub(view, node)
                 ? writesTooFast(view, node, pushed, isLeftOut)
                 : !onlyPassesOn(view, node, pushed)) {
-            paces.fine(node, FINE);
+            paces.penalize(node, FINE);
         }
     }
 

@@ -8,6 +8,7 @@ import com.sun.management.ThreadMXBean;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
+import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.replication.gossip.Gossip.Nearness;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.Subscriptions;
@@ -176,7 +177,7 @@ class FloodTest {
     /** Within a tick, to as many questions as an edge may ask while it catches up. */
     private static int answers(Lone connector, GossipMessage question) {
         var effects = new ArrayList<>(connector.tick());
-        for (int i = 0; i < GossipSettings.TO_HUB_PEAK / 2; i++) {
+        for (int i = 0; i < FloodLimits.PEAK_SEND.tokens() / 2; i++) {
             effects.addAll(connector.receive(Lone.peer(1), question));
         }
         return pushes(effects);
@@ -236,7 +237,7 @@ class FloodTest {
                         IntStream.range(0, 1_000)
                                 .map(i -> pushes(connector.push(Lone.peer(1), Lone.record(1, i))))
                                 .sum())
-                .isBetween(16, GossipSettings.TO_HUB_BURST / 2);
+                .isBetween(16, FloodLimits.PEAK_SEND.burst() / 2);
         var own = Lone.record(0, 1);
         assertThat(Lone.receiversOf(own, connector.on(new Gossip.Published(List.of(own)))))
                 .contains(Lone.peer(2));
@@ -255,11 +256,11 @@ class FloodTest {
                                         Collections.nCopies(1_000, dead)
                                                 .toArray(SignedRecord[]::new)));
 
-        assertThat(flood.get()).filteredOn(Refusal.DEAD::equals).hasSize(Neighbour.DEAD_AT_ONCE);
+        assertThat(flood.get()).filteredOn(Refusal.DEAD::equals).hasSize(FloodLimits.OBSOLETE_RECORDS.burst());
         connector.tick();
         assertThat(flood.get())
                 .filteredOn(Refusal.DEAD::equals)
-                .hasSize(Neighbour.DEAD_PER_SECOND / 2);
+                .hasSize(FloodLimits.OBSOLETE_RECORDS.tokens() / 2);
     }
 
     @Test
@@ -279,7 +280,7 @@ class FloodTest {
         IntStream.range(0, 1_000).forEach(_ -> edge.tick());
 
         assertThat(IntStream.range(0, 1_000).filter(isRepeated))
-                .hasSize(EagerPush.SERVICES_AT_ONCE);
+                .hasSize(FloodLimits.SERVICE_PUSH.burst());
         edge.tick();
         assertThat(isRepeated).accepts(1_000);
     }
@@ -322,12 +323,12 @@ class FloodTest {
                             .count();
             assertThat(sent)
                     .isLessThanOrEqualTo(
-                            GossipSettings.TO_HUB_BURST
-                                    + (tick + 1L) * GossipSettings.TO_HUB_PEAK / 2);
+                            FloodLimits.PEAK_SEND.burst()
+                                    + (tick + 1L) * FloodLimits.PEAK_SEND.tokens() / 2);
         }
 
         long allowed =
-                GossipSettings.TO_HUB_AT_ONCE + (long) seconds * GossipSettings.TO_HUB_PER_SECOND;
+                FloodLimits.GOSSIP_SEND.burst() + (long) seconds * FloodLimits.GOSSIP_SEND.tokens();
         assertThat(sent).isBetween(allowed * 9 / 10, allowed + 1);
     }
 

@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordType;
+import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.Quota;
+import io.selvedge.ratelimit.Rate;
 import io.selvedge.replication.gossip.Gossip.Nearness;
 import io.selvedge.replication.index.IndexEntry;
 import io.selvedge.replication.record.SignedRecord;
@@ -18,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 /** What one writer can make a node take in. */
 class WriterQuotasTest {
-    private static final Quota SMALL = new Quota(3, 2_000, 2, 5);
+    private static final Quota SMALL = new Quota(3, 2_000, new Rate(2, 1, 5));
 
     private final Lone node = new Lone(Subscriptions.ALL, GossipSettings.DEFAULT, 1);
 
@@ -71,7 +73,7 @@ class WriterQuotasTest {
 
         assertThat(taken).isBetween(80, 90);
         assertThat(node.gossip.records().bytes())
-                .isLessThanOrEqualTo(WriterQuotas.STRANGERS_BYTES_MAX);
+                .isLessThanOrEqualTo(FloodLimits.MAX_UNKNOWN_WRITER_BYTES);
         assertThat(push(Lone.record(1, 1))).as("who is known has room").isEmpty();
     }
 
@@ -99,7 +101,7 @@ class WriterQuotasTest {
             taken++;
         }
 
-        assertThat(taken).isEqualTo(1 + Quota.NODE.burst() / 2);
+        assertThat(taken).isEqualTo(1 + Quota.NODE.rate().burst() / 2);
     }
 
     @Test

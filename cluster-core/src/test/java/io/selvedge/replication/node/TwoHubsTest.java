@@ -2,9 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.node;
 
-import static io.selvedge.replication.gossip.GossipSettings.HUB_HEARS;
-import static io.selvedge.replication.gossip.GossipSettings.TO_HUB_BURST;
-import static io.selvedge.replication.gossip.GossipSettings.TO_HUB_PEAK;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Cidr;
@@ -13,6 +10,7 @@ import io.selvedge.model.Payload;
 import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
+import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.Refusal;
 import io.selvedge.replication.gossip.SignedDatagram;
@@ -77,7 +75,7 @@ class TwoHubsTest {
     @Test
     void aConnectorIsHeardAtItsPaceAndTheAuthorityBeyond() {
         assertThat(taken(1, number -> grant(2, number)))
-                .isBetween((long) TO_HUB_PEAK * SECONDS, TO_HUB_BURST + HUB_HEARS * (SECONDS + 1L));
+                .isBetween((long) FloodLimits.PEAK_SEND.tokens() * SECONDS, FloodLimits.PEAK_SEND.burst() + FloodLimits.GOSSIP_RECEIVE.tokens() * (SECONDS + 1L));
         assertThat(taken(0, number -> grant(2, number))).isEqualTo(100 * SECONDS);
     }
 

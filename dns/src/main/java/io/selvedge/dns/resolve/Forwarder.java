@@ -8,6 +8,7 @@ import io.selvedge.dns.message.Sections;
 import io.selvedge.dns.message.WireAnswer;
 import io.selvedge.dns.resolve.UpstreamCache.Kept;
 import io.selvedge.model.IpAddress;
+import io.selvedge.ratelimit.FloodLimits;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -27,8 +28,6 @@ final class Forwarder {
     /** After a failure, upstreams are not asked the same so soon (RFC 9520). */
     static final long QUIET_MILLIS = 5_000;
 
-    static final int WAITING_MAX = 512;
-    static final int WAITING_OF_ONE_MAX = 128;
     private static final WireAnswer FAILURE = WireAnswer.empty(Rcode.SERVFAIL);
 
     private final ResolveSettings settings;
@@ -69,8 +68,8 @@ final class Forwarder {
         } else if (upstreams.isProbe(asked.question().name())
                 || upstreams.of(asked.question().name()).isEmpty()) {
             fail(kept, listener);
-        } else if (waiting >= WAITING_MAX
-                || waitingOf.getOrDefault(client, 0) >= WAITING_OF_ONE_MAX) {
+        } else if (waiting >= FloodLimits.MAX_DNS_PENDING
+                || waitingOf.getOrDefault(client, 0) >= FloodLimits.MAX_DNS_CLIENT_PENDING) {
             counts.add(DnsCounts.Shed.WAITING);
             fail(kept, listener);
         } else {
@@ -106,7 +105,7 @@ final class Forwarder {
 
     private void refresh(Asked asked, Kept kept) {
         if (outside.millis() >= kept.quietUntil
-                && asking.size() < WAITING_MAX
+                && asking.size() < FloodLimits.MAX_DNS_PENDING
                 && !upstreams.of(asked.question().name()).isEmpty()) {
             ask(asked);
         }

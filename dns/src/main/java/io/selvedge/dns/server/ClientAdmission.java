@@ -11,6 +11,7 @@ import io.selvedge.dns.resolve.Responder;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.ratelimit.FloodLimits;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -23,8 +24,6 @@ import org.jspecify.annotations.Nullable;
  * server's thread.
  */
 final class ClientAdmission {
-    static final int CONNECTIONS_MAX = 256;
-    static final int CONNECTIONS_OF_ONE_MAX = 32;
     private static final int KNOWN_MAX = 1_024;
 
     private final Responder responder;
@@ -71,8 +70,10 @@ final class ClientAdmission {
 
     /** Whether there is room for another connection; strangers take none of that of pods. */
     boolean connect(Client client) {
-        if (connected.stream().filter(each -> each.own() == client.own()).count() >= CONNECTIONS_MAX
-                || Collections.frequency(connected, client) >= CONNECTIONS_OF_ONE_MAX) {
+        long ofKind = connected.stream().filter(each -> each.own() == client.own()).count();
+        int ofClient = Collections.frequency(connected, client);
+        if (ofKind >= FloodLimits.MAX_DNS_CONNECTIONS
+                || ofClient >= FloodLimits.MAX_DNS_CLIENT_CONNECTIONS) {
             counts.add(DnsCounts.Shed.CONNECTIONS);
             return false;
         }

@@ -12,6 +12,7 @@ import io.selvedge.dns.resolve.PlayedOutside.Sent;
 import io.selvedge.dns.resolve.Upstreams.State;
 import io.selvedge.dns.zone.Named;
 import io.selvedge.model.IpAddress;
+import io.selvedge.ratelimit.FloodLimits;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -254,7 +255,7 @@ class ForwarderTest {
     @Test
     void onePodCannotTakeAllRoomForWaiting() {
         var all = IntStream.range(0, 1_000).mapToObj(i -> world.ask(i + ".org")).toList();
-        assertThat(world.open).hasSize(Forwarder.WAITING_OF_ONE_MAX);
+        assertThat(world.open).hasSize(FloodLimits.MAX_DNS_CLIENT_PENDING);
         var other =
                 world.ask(
                         new DnsClient.Client(IpAddress.parse("10.244.1.8"), true),

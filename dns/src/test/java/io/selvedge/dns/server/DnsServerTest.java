@@ -15,6 +15,7 @@ import io.selvedge.dns.resolve.Origin;
 import io.selvedge.dns.resolve.ResolveSettings;
 import io.selvedge.dns.zone.Named;
 import io.selvedge.plan.service.ServedPlant;
+import io.selvedge.ratelimit.FloodLimits;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -168,7 +169,7 @@ class DnsServerTest {
     void connectionsAreLimitedInNumberAndSize() throws Exception {
         start(Map.of(), Duration.ofMinutes(1));
         var first = tcp();
-        for (int i = 1; i < ClientAdmission.CONNECTIONS_OF_ONE_MAX; i++) {
+        for (int i = 1; i < FloodLimits.MAX_DNS_CLIENT_CONNECTIONS; i++) {
             tcp();
         }
         assertThat(tcp().getInputStream().read()).isEqualTo(-1);

@@ -2,17 +2,15 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
+import io.selvedge.ratelimit.BoundedCache;
+import io.selvedge.ratelimit.FloodLimits;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.LinkedHashMap;
-import java.util.Map;
 
 /** How often each address was wrong of late, so that nobody asks on and on. */
 final class AuthFailureLimiter {
-    static final int MAX = 20;
     private static final Duration MINUTE = Duration.ofMinutes(1);
-    private static final int ADDRESSES_MAX = 4_096;
 
     private record Count(Instant since, int guesses) {
         /** Not when the clock was set back since. */
@@ -21,28 +19,19 @@ final class AuthFailureLimiter {
         }
     }
 
-    private final LinkedHashMap<InetAddress, Count> counts =
-            new LinkedHashMap<>(16, 0.75f, true) {
-                private static final long serialVersionUID = 1;
-
-                @Override
-                protected boolean removeEldestEntry(Map.Entry<InetAddress, Count> eldest) {
-                    return size() > ADDRESSES_MAX;
-                }
-            };
+    private final BoundedCache<InetAddress, Count> counts =
+            new BoundedCache<>(FloodLimits.MAX_JOIN_SENDERS);
 
     synchronized boolean areTooMany(InetAddress from, Instant now) {
         var count = counts.get(from);
-        return count != null && count.isOfLate(now) && count.guesses() >= MAX;
+        return count != null
+                && count.isOfLate(now)
+                && count.guesses() >= FloodLimits.MAX_ENROLL_FAILURES;
     }
 
     synchronized void add(InetAddress from, Instant now) {
-        counts.merge(
-                from,
-                new Count(now, 1),
-                (before, first) ->
-                        before.isOfLate(now)
-                                ? new Count(before.since(), before.guesses() + 1)
-                                : first);
+        var count = counts.get(from);
+        var open = count != null && count.isOfLate(now) ? count : new Count(now, 0);
+        counts.put(from, new Count(open.since(), open.guesses() + 1));
     }
 }

@@ -11,6 +11,7 @@ import io.selvedge.join.JoinClient;
 import io.selvedge.join.JoinRefused;
 import io.selvedge.join.JoinRequest;
 import io.selvedge.membership.TlsContexts;
+import io.selvedge.ratelimit.FloodLimits;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -33,9 +34,6 @@ public final class JoinListener implements AutoCloseable {
     private static final int NOT_FOUND = 404;
     private static final int TOO_MANY = 429;
     private static final int UNAVAILABLE = 503;
-
-    /** More than this, at once, nobody invites. */
-    private static final int CONNECTIONS_MAX = 256;
 
     /** For a request to arrive; short, as one that dawdles holds a connection. */
     private static final Duration REQUEST = Duration.ofSeconds(20);
@@ -77,7 +75,9 @@ public final class JoinListener implements AutoCloseable {
             InstantSource clock)
             throws IOException {
         // Read once by the JDK's server, when the first of a process is made.
-        System.setProperty("jdk.httpserver.maxConnections", String.valueOf(CONNECTIONS_MAX));
+        System.setProperty(
+                "jdk.httpserver.maxConnections",
+                String.valueOf(FloodLimits.MAX_ENROLL_CONNECTIONS));
         System.setProperty("sun.net.httpserver.maxReqTime", String.valueOf(REQUEST.toSeconds()));
         var right = enrolment.authority().invitations().take();
         if (right == null) {

@@ -4,6 +4,7 @@ package io.selvedge.enrollment;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.ratelimit.FloodLimits;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
@@ -17,7 +18,7 @@ class AuthFailureLimiterTest {
 
     @Test
     void nobodyWaitsForHoursBecauseTheClockWasSetBack() {
-        for (int i = 0; i < AuthFailureLimiter.MAX; i++) {
+        for (int i = 0; i < FloodLimits.MAX_ENROLL_FAILURES; i++) {
             guesses.add(FROM, NOON);
         }
         assertThat(guesses.areTooMany(FROM, NOON.plusSeconds(59))).isTrue();

@@ -17,6 +17,7 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.pki.CertificateRequest;
+import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
@@ -336,7 +337,7 @@ class JoiningTest {
     @Test
     void whoGuessesIsLeftWaiting() throws IOException {
         var wrong = of(invite("edge1"), "edge1", Bytes.of(new byte[16]));
-        for (int i = 0; i < AuthFailureLimiter.MAX; i++) {
+        for (int i = 0; i < FloodLimits.MAX_ENROLL_FAILURES; i++) {
             assertThatThrownBy(() -> join(wrong, "guess")).hasMessageContaining("secret");
         }
         assertThatThrownBy(() -> join(wrong, "guess")).hasMessageContaining("wait a minute");

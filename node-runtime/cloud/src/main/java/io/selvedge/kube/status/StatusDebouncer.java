@@ -4,6 +4,8 @@ package io.selvedge.kube.status;
 
 import io.selvedge.kube.status.ObservedObject.Stated;
 import io.selvedge.kube.status.StatusCondition.Truth;
+import io.selvedge.ratelimit.Rate;
+import io.selvedge.ratelimit.TokenBucket;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -29,9 +31,7 @@ final class StatusDebouncer {
     private static final Duration UNKNOWN_LASTS = Duration.ofMinutes(2);
 
     /** So many changes of an object are written as they come, and then one in a while. */
-    private static final int AT_ONCE = 4;
-
-    private static final Duration WHILE = Duration.ofMinutes(5);
+    private static final Rate WRITE_RATE = new Rate(1, 300, 4);
 
     /** Before a change of what is accepted: somebody made it, and waits to read what to do. */
     private static final Duration MOMENT = Duration.ofSeconds(10);
@@ -53,13 +53,13 @@ final class StatusDebouncer {
         private final String uid;
         private final long generation;
         private final Map<ConditionType, Doubt> doubts = new EnumMap<>(ConditionType.class);
-        private Instant settled;
+        private final TokenBucket writes;
         private Instant written;
 
         Pace(ObservedObject object, Instant now) {
             this.uid = object.uid();
             this.generation = object.generation();
-            this.settled = now;
+            this.writes = new TokenBucket(WRITE_RATE, now);
             this.written = now;
         }
 
@@ -68,16 +68,14 @@ final class StatusDebouncer {
         }
 
         /** When the next change may be written. */
-        Instant free(boolean ofAccepted) {
-            var free = settled.minus(WHILE.multipliedBy(AT_ONCE - 1));
+        Instant free(boolean ofAccepted, Instant now) {
+            var free = now.plusMillis(writes.millisUntil(1, now));
             return ofAccepted && written.plus(MOMENT).isBefore(free) ? written.plus(MOMENT) : free;
         }
 
         void take(Instant now) {
             written = now;
-            if (!now.isBefore(free(false))) {
-                settled = (settled.isBefore(now) ? now : settled).plus(WHILE);
-            }
+            var _ = writes.tryTakeWhole(now);
         }
 
         boolean isDue(ConditionType respect, Truth found, Instant now) {
@@ -125,7 +123,8 @@ final class StatusDebouncer {
                     pace.free(
                             !Objects.equals(
                                     next.said().get(ConditionType.ACCEPTED),
-                                    object.said().get(ConditionType.ACCEPTED)));
+                                    object.said().get(ConditionType.ACCEPTED)),
+                            now);
             if (next.equals(object)) {
                 again = earliest(again, pace, now);
             } else if (now.isBefore(free)) {

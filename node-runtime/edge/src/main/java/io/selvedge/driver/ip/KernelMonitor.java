@@ -6,8 +6,11 @@ import io.selvedge.driver.ChildProcess;
 import io.selvedge.driver.Commands;
 import io.selvedge.driver.netlink.Netlink;
 import io.selvedge.plan.HostConfig;
+import io.selvedge.ratelimit.Rate;
+import io.selvedge.ratelimit.Throttle;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -72,7 +75,7 @@ public final class KernelMonitor implements AutoCloseable {
     private volatile long toldAt = System.nanoTime();
     private volatile boolean closed;
     private final AtomicBoolean foreignDue = new AtomicBoolean();
-    private final EventThrottle foreignPace = new EventThrottle(System.nanoTime());
+    private final Throttle foreignPace = foreignRuleThrottle();
 
     /**
      * Listens from now on; to nftables in the network namespace of the caller.
@@ -84,6 +87,14 @@ public final class KernelMonitor implements AutoCloseable {
         var ours = ours(devices).asMatchPredicate();
         start("ip-monitor", () -> listenToIp(ours));
         start("nft-monitor", this::listenToNft);
+    }
+
+    /**
+     * Returns the throttle for changes of foreign rules, which are rare on most hosts and constant
+     * on some. It allows 11 notifications five seconds apart, and then one every two minutes.
+     */
+    static Throttle foreignRuleThrottle() {
+        return new Throttle(new Rate(1, 120, 11), new Rate(1, 5, 1));
     }
 
     /** Lines of {@code ip -o monitor} that say so. */
@@ -156,8 +167,9 @@ public final class KernelMonitor implements AutoCloseable {
 
     private void hear(boolean foreign, boolean loss) {
         if (foreign && foreignDue.compareAndSet(false, true)) {
+            long millis = foreignPace.reserve(Instant.EPOCH.plusNanos(System.nanoTime()));
             later(
-                    Math.max(SETTLING.toNanos(), foreignPace.take(System.nanoTime())),
+                    Math.max(SETTLING.toNanos(), Duration.ofMillis(millis).toNanos()),
                     () -> {
                         foreignDue.set(false);
                         if (!closed) {

@@ -3,6 +3,8 @@
 package io.selvedge.driver.nft;
 
 import io.selvedge.plan.FilterResource.Skeleton;
+import io.selvedge.ratelimit.FloodLimits;
+import io.selvedge.ratelimit.Rate;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -14,6 +16,9 @@ import java.util.function.Function;
  * ends its rule, so whom it has no room for passes, or has no name.
  */
 final class FloodRules {
+    /** The name of the sets in which the kernel counts dropped packets per sender for an hour. */
+    static final String EXCEEDED = "flooders";
+
     private FloodRules() {}
 
     /** Their lines, by their names. */
@@ -22,12 +27,14 @@ final class FloodRules {
         chains.put(
                 "flood",
                 List.of(
-                        "update @%s4 { ip saddr counter }".formatted(SenderLimit.EXCEEDED),
-                        "update @%s6 { ip6 saddr counter }".formatted(SenderLimit.EXCEEDED),
+                        "update @%s4 { ip saddr counter }".formatted(EXCEEDED),
+                        "update @%s6 { ip6 saddr counter }".formatted(EXCEEDED),
                         "counter name \"flood_dropped\" drop"));
         var floods = new ArrayList<String>();
-        NftRules.families(rule("udp dport " + skeleton.controlPort(), SenderLimit.GOSSIP), floods);
-        NftRules.families(rule("udp dport " + skeleton.gatewayPort(), SenderLimit.REPORTS), floods);
+        var gossip = rule("gossip", FloodLimits.NFT_GOSSIP);
+        var reports = rule("reports", FloodLimits.NFT_REPORTS);
+        NftRules.families("udp dport %d %s".formatted(skeleton.controlPort(), gossip), floods);
+        NftRules.families("udp dport %d %s".formatted(skeleton.gatewayPort(), reports), floods);
         chains.put("floods", floods);
         if (skeleton.isHub()) {
             chains.put("others", others(skeleton));
@@ -53,7 +60,7 @@ final class FloodRules {
         for (var node : skeleton.unpaced()) {
             lines.add("ip%s saddr %s return".formatted(node.isV6() ? "6" : "", node));
         }
-        NftRules.families(rule("", SenderLimit.OTHERS).strip(), lines);
+        NftRules.families(rule("others", FloodLimits.NFT_OTHER), lines);
         return lines;
     }
 
@@ -65,8 +72,8 @@ final class FloodRules {
         return lines;
     }
 
-    private static String rule(String packets, SenderLimit limit) {
-        return "%s IP saddr @fabricN IP daddr @fabricN update @%sN { IP saddr limit rate over %d/second burst %d packets } goto flood"
-                .formatted(packets, limit.set(), SenderLimit.PER_SECOND, limit.burst());
+    private static String rule(String set, Rate rate) {
+        return "IP saddr @fabricN IP daddr @fabricN update @%sN { IP saddr limit rate over %d/second burst %d packets } goto flood"
+                .formatted(set, rate.tokens(), rate.burst());
     }
 }

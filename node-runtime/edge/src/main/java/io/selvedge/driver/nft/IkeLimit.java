@@ -3,6 +3,8 @@
 package io.selvedge.driver.nft;
 
 import io.selvedge.plan.IkeWorker;
+import io.selvedge.ratelimit.FloodLimits;
+import io.selvedge.ratelimit.Rate;
 import java.util.List;
 import java.util.Locale;
 
@@ -16,12 +18,12 @@ enum IkeLimit {
     /**
      * A tunnel that comes and goes costs routes, records and reports: a tenth of a second and more.
      */
-    AUTH(35, 12, 8),
+    AUTH(35, FloodLimits.IKE_AUTH),
 
     /** New children, and new keys. */
-    CHILD(36, 60, 24),
+    CHILD(36, FloodLimits.IKE_CHILD),
 
-    INFORMATIONAL(37, 1_200, 64);
+    INFORMATIONAL(37, FloodLimits.IKE_INFORMATIONAL);
 
     /** Our daemons repeat a request after 1 and 2.4 s, and a node begins anew after some 5. */
     static final int WAIT_SECONDS = 2;
@@ -30,9 +32,6 @@ enum IkeLimit {
 
     /** For so long after an answer too many, requests wait. */
     static final int HASTY_SECONDS = 8;
-
-    /** Few, for each look at the table lists them. Who has no room passes. */
-    static final int SENDERS_MAX = 512;
 
     static final String CHAIN = "ike_waiting";
 
@@ -53,16 +52,14 @@ enum IkeLimit {
     private static final int RESPONSE = 0x20;
 
     final int exchange;
-    final int perMinute;
-    final int burst;
+    final Rate rate;
 
-    IkeLimit(int exchange, int perMinute, int burst) {
+    IkeLimit(int exchange, Rate rate) {
         this.exchange = exchange;
-        this.perMinute = perMinute;
-        this.burst = burst;
+        this.rate = rate;
     }
 
-    /** As {@link SenderLimit#set}. */
+    /** Returns the name, without the IP family, of the sets that track the rate per sender. */
     String set() {
         return "ike" + name().toLowerCase(Locale.ROOT);
     }
@@ -70,10 +67,6 @@ enum IkeLimit {
     /** Likewise, of those who are above the limit. */
     String exceeded() {
         return "hasty" + name().toLowerCase(Locale.ROOT);
-    }
-
-    int forgottenSeconds() {
-        return 60 * burst / perMinute + 1;
     }
 
     /**
@@ -91,8 +84,8 @@ enum IkeLimit {
                         header(RESPONSE),
                         this == AUTH ? " udp length > " + REFUSAL_MAX : "",
                         set(),
-                        perMinute,
-                        burst,
+                        60 * rate.tokens() / rate.seconds(),
+                        rate.burst(),
                         exceeded());
     }
 

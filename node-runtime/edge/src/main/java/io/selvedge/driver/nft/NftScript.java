@@ -3,6 +3,7 @@
 package io.selvedge.driver.nft;
 
 import io.selvedge.plan.FilterResource;
+import io.selvedge.ratelimit.FloodLimits;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -110,13 +111,13 @@ final class NftScript {
     }
 
     private static void requests(StringBuilder text) {
-        int size = IkeLimit.SENDERS_MAX;
+        int size = FloodLimits.MAX_IKE_SENDERS;
         for (var limit : IkeLimit.values()) {
             for (int family : List.of(4, 6)) {
                 var key = "type ipv%d_addr . inet_service".formatted(family);
                 text.append(
                         FLEETING.formatted(
-                                limit.set(), family, key, size, limit.forgottenSeconds()));
+                                limit.set(), family, key, size, limit.rate.refillSeconds() + 1));
                 text.append(
                         FLEETING.formatted(
                                 limit.exceeded(), family, key, size, IkeLimit.HASTY_SECONDS));
@@ -134,17 +135,18 @@ final class NftScript {
                 (name, seconds) ->
                         text.append(
                                 FLEETING.formatted(
-                                        name, family, key, SenderLimit.SENDERS_MAX, seconds));
-        for (var limit : SenderLimit.values()) {
-            ofAll.accept(limit.set(), limit.forgottenSeconds());
-        }
+                                        name, family, key, FloodLimits.MAX_SENDERS, seconds));
+        // An element may expire once its sender has been idle long enough to have a full burst.
+        ofAll.accept("gossip", FloodLimits.NFT_GOSSIP.refillSeconds() + 1);
+        ofAll.accept("reports", FloodLimits.NFT_REPORTS.refillSeconds() + 1);
+        ofAll.accept("others", FloodLimits.NFT_OTHER.refillSeconds() + 1);
         for (var limit : StreamLimit.values()) {
-            ofAll.accept(limit.set(), limit.forgottenSeconds());
+            ofAll.accept(limit.set(), limit.rate.refillSeconds() + 2);
         }
         ofAll.accept(StreamLimit.EXCEEDED, 3_600);
         text.append(
                 FLEETING.formatted(
-                        SenderLimit.EXCEEDED, family, key, DeniedPair.COUNTED_MAX, 3_600));
+                        FloodRules.EXCEEDED, family, key, DeniedPair.COUNTED_MAX, 3_600));
     }
 
     /**

@@ -4,6 +4,8 @@ package io.selvedge.driver.nft;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.FilterResource.Skeleton;
+import io.selvedge.ratelimit.FloodLimits;
+import io.selvedge.ratelimit.Rate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -19,29 +21,23 @@ enum StreamLimit {
      * Each costs a TLS handshake. Counted by the answer that accepts one: to knock while the JVM is
      * away costs nothing.
      */
-    CONNECTIONS(1, 12),
-    SEGMENTS(64, 256),
+    CONNECTIONS(FloodLimits.TCP_CONNECTIONS),
+    SEGMENTS(FloodLimits.TCP_SEGMENTS),
     /** At once, two of Artery's largest frames. */
-    OCTETS(16 << 10, 128 << 10);
+    OCTETS(FloodLimits.TCP_BYTES);
 
     /** The sets in which the kernel counts, for an hour, what it held back of whom. */
     static final String EXCEEDED = "paced";
 
-    final int perSecond;
-    final int burst;
+    final Rate rate;
 
-    StreamLimit(int perSecond, int burst) {
-        this.perSecond = perSecond;
-        this.burst = burst;
+    StreamLimit(Rate rate) {
+        this.rate = rate;
     }
 
-    /** As {@link SenderLimit#set}. */
+    /** Returns the name, without the IP family, of the sets that track the rate per sender. */
     String set() {
         return name().toLowerCase(Locale.ROOT);
-    }
-
-    int forgottenSeconds() {
-        return burst / perSecond + 2;
     }
 
     /** Those of {@link #CONNECTIONS} are for the output hook, the others for input. */
@@ -64,16 +60,15 @@ enum StreamLimit {
         var packets =
                 this == CONNECTIONS ? "tcp flags & (syn | ack) == syn | ack" : "meta l4proto tcp";
         var node = ip + (this == CONNECTIONS ? " daddr" : " saddr");
-        var rate =
-                this == OCTETS
-                        ? "%d bytes/second burst %d bytes".formatted(perSecond, burst)
-                        : "%d/second burst %d packets".formatted(perSecond, burst);
+        var format =
+                this == OCTETS ? "%d bytes/second burst %d bytes" : "%d/second burst %d packets";
+        var limit = String.format(format, rate.tokens(), rate.burst());
         return String.join(
                 " ",
                 packets,
                 "%s saddr @fabric%d %1$s daddr @fabric%2$d".formatted(ip, family),
                 "%s != { %s }".formatted(node, unpaced),
-                "update @%s%d { %s limit rate over %s }".formatted(set(), family, node, rate),
+                "update @%s%d { %s limit rate over %s }".formatted(set(), family, node, limit),
                 "update @%s%d { %s counter } drop".formatted(EXCEEDED, family, node));
     }
 }

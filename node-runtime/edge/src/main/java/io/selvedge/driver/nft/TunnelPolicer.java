@@ -6,6 +6,8 @@ import io.selvedge.driver.Commands;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.plan.IkeWorker;
+import io.selvedge.ratelimit.FloodLimits;
+import io.selvedge.ratelimit.Rate;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -22,19 +24,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Slows the tunnel of a node that sends beyond its {@link SenderLimit}: what the filter drops of it
+ * Slows the tunnel of a node that sends beyond its {@link FloodLimits}: what the filter drops of it
  * has been decrypted by then. Its pods are slowed with it, until it was calm for a minute. Packets
  * are told by their SPI (RFC 4303), which no neighbour behind its NAT shares. Blocks; owned by one
  * thread.
  */
 public final class TunnelPolicer {
     public static final String TABLE = "inet selvedge-brake";
-
-    /** An IKE daemon that decrypts so many takes a sixtieth of a processor. */
-    static final int PACKETS_PER_SECOND = 60;
-
-    /** Of these, those that the node reads; gossip gets by with as few. */
-    static final int DATAGRAMS_PER_SECOND = 5;
 
     /**
      * While it drops more of those, or more echo requests come, the flood goes on: the filter sees
@@ -118,7 +114,7 @@ public final class TunnelPolicer {
         received = new HashMap<>();
         tunnels.forEach((peer, children) ->
                 received.put(peer, children.stream().mapToLong(IkeSa.Child::packetsIn).sum()));
-        return grown(before, received, SenderLimit.PER_SECOND * LOOK_MILLIS / 1_000);
+        return grown(before, received, FloodLimits.NFT_GOSSIP.tokens() * LOOK_MILLIS / 1_000);
     }
 
     /**
@@ -148,7 +144,7 @@ public final class TunnelPolicer {
     }
 
     private Map<IpAddress, Long> exceeded(boolean v6) throws IOException {
-        return counted("set inet selvedge " + SenderLimit.EXCEEDED + (v6 ? 6 : 4));
+        return counted("set inet selvedge " + FloodRules.EXCEEDED + (v6 ? 6 : 4));
     }
 
     private List<IpAddress> stillFlooding() throws IOException {
@@ -192,10 +188,10 @@ public final class TunnelPolicer {
                         limit(
                                 "udp dport { 4500, %s } @th,64,32 { %s }"
                                         .formatted(IkeWorker.PORTS, String.join(", ", spis)),
-                                PACKETS_PER_SECOND));
+                                FloodLimits.POLICED_PACKETS));
             }
             var from = "ip%s saddr %s".formatted(flooder.isV6() ? "6" : "", flooder);
-            text.append(limit("meta l4proto udp " + from, DATAGRAMS_PER_SECOND));
+            text.append(limit("meta l4proto udp " + from, FloodLimits.POLICED_DATAGRAMS));
             text.append(
                     "%s icmp%s type echo-request counter\n"
                             .formatted(from, flooder.isV6() ? "v6" : ""));
@@ -203,9 +199,9 @@ public final class TunnelPolicer {
         return text.toString();
     }
 
-    private static String limit(String packets, int perSecond) {
-        return "%s limit rate over %d/second burst %2$d packets counter drop\n"
-                .formatted(packets, perSecond);
+    private static String limit(String packets, Rate rate) {
+        return "%s limit rate over %d/second burst %d packets counter drop\n"
+                .formatted(packets, rate.tokens(), rate.burst());
     }
 
     private void keep(String wanted) throws IOException {

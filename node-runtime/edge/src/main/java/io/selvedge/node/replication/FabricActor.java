@@ -23,13 +23,13 @@ import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.SteadyClock;
 import io.selvedge.node.store.RecordFile;
 import io.selvedge.node.store.SequenceFile;
+import io.selvedge.ratelimit.KeyedLimiter;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.node.FabricEffect;
 import io.selvedge.replication.node.FabricInput;
 import io.selvedge.replication.node.RecordReplica;
-import io.selvedge.replication.node.SenderRateLimiter;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.ObservedEndpoint;
@@ -270,7 +270,7 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
         if (socket == null) {
             var actor = getContext().getSelf();
             // What floods does not even wake this actor.
-            var rates = SenderRateLimiter.<IpAddress>of(GossipSettings.DEFAULT);
+            var rates = new KeyedLimiter<IpAddress>(GossipSettings.DEFAULT.receiveRate());
             socket =
                     GossipSocket.open(
                             bindable.address(),
@@ -278,8 +278,9 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
                             "gossip",
                             (from, datagram) -> {
                                 var now = clock.instant();
+                                int cost = SignedDatagram.cost(datagram.size());
                                 if (!board.talkers().gossiped(from, now)
-                                        || !rates.take(from, datagram.size(), now)) {
+                                        || !rates.tryTake(from, cost, now)) {
                                     datagrams.shed();
                                 } else if (datagrams.enter(from, datagram.size())) {
                                     actor.tell(new Incoming(from, datagram, millis()));

@@ -3,6 +3,7 @@
 package io.selvedge.node.replication;
 
 import io.selvedge.node.status.Backlog;
+import io.selvedge.ratelimit.FloodLimits;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -15,11 +16,6 @@ import java.util.function.BooleanSupplier;
  * @param <S> who sends
  */
 final class MailboxQuota<S> {
-    /** Four ticks' worth of a neighbour that keeps to its budget. */
-    static final int SENDER_BYTES_MAX = 256 * 1024;
-
-    static final int BYTES_MAX = 16 * 1024 * 1024;
-
     /** What a message takes on the heap beside its bytes, about. */
     private static final int OVERHEAD = 256;
 
@@ -36,7 +32,8 @@ final class MailboxQuota<S> {
     synchronized boolean enter(S from, int size) {
         int cost = size + OVERHEAD;
         int known = waiting.getOrDefault(from, 0);
-        if (known + cost > SENDER_BYTES_MAX || bytes + cost > BYTES_MAX) {
+        if (known + cost > FloodLimits.MAX_SENDER_MAILBOX_BYTES
+                || bytes + cost > FloodLimits.MAX_MAILBOX_BYTES) {
             shed();
             return false;
         }

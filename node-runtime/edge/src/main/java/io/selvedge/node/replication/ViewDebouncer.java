@@ -2,7 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.replication;
 
+import io.selvedge.ratelimit.Rate;
+import io.selvedge.ratelimit.TokenBucket;
 import java.time.Duration;
+import java.time.Instant;
 
 /**
  * Says when views are better gathered than each acted on. What follows a view costs by the size of
@@ -24,13 +27,14 @@ final class ViewDebouncer {
     /** A shorter one wins nothing. */
     private static final long MILLIS_MIN = 250;
 
-    private double level;
-    private long levelAt = Long.MIN_VALUE / 8;
+    /** Stored records drain this bucket. Views are debounced while it is less than half full. */
+    private final TokenBucket recent =
+            new TokenBucket(new Rate(PER_SECOND, 1, 2 * AT_ONCE), Instant.EPOCH);
+
     private long toldAt = Long.MIN_VALUE / 2;
 
     void stored(int records, long now) {
-        level = Math.min(2.0 * AT_ONCE, level(now) + records);
-        levelAt = now;
+        recent.drain(records, Instant.ofEpochMilli(now));
     }
 
     void told(long now) {
@@ -40,13 +44,8 @@ final class ViewDebouncer {
     /** For how long a view of so many nodes is to wait for more; zero for not at all. */
     Duration pause(int nodes, long now) {
         long between = Math.min(nodes * MILLIS_PER_NODE, MILLIS_MAX);
+        boolean bulk = recent.millisUntil(AT_ONCE, Instant.ofEpochMilli(now)) > 0;
         return Duration.ofMillis(
-                between < MILLIS_MIN || level(now) <= AT_ONCE
-                        ? 0
-                        : Math.max(0, toldAt + between - now));
-    }
-
-    private double level(long now) {
-        return Math.max(0, level - (now - levelAt) * PER_SECOND / 1e3);
+                bulk && between >= MILLIS_MIN ? Math.max(0, toldAt + between - now) : 0);
     }
 }

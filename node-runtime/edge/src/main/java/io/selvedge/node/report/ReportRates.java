@@ -4,7 +4,9 @@ package io.selvedge.node.report;
 
 import io.selvedge.model.Subject;
 import io.selvedge.node.status.SteadyClock;
-import io.selvedge.replication.node.SenderRateLimiter;
+import io.selvedge.ratelimit.FloodLimits;
+import io.selvedge.ratelimit.KeyedLimiter;
+import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.trust.View;
 
 /**
@@ -13,19 +15,14 @@ import io.selvedge.replication.trust.View;
  * thread.
  */
 final class ReportRates {
-    /** In bytes. */
-    static final long PER_SECOND = 32 * 1024;
-
-    static final long BURST = 4 * 1024 * 1024;
-
-    private final SenderRateLimiter<Subject> ofEdges =
-            new SenderRateLimiter<>(PER_SECOND / 8, BURST / 2);
-    private final SenderRateLimiter<Subject> ofOthers = new SenderRateLimiter<>(PER_SECOND, BURST);
+    private final KeyedLimiter<Subject> ofEdges = new KeyedLimiter<>(FloodLimits.EDGE_REPORT_BYTES);
+    private final KeyedLimiter<Subject> ofOthers =
+            new KeyedLimiter<>(FloodLimits.CLOUD_REPORT_BYTES);
 
     /** Whether so many bytes may be looked at; if so, they count. */
     boolean take(View view, Subject from, int bytes) {
         var grant = view.grant(from);
         var rates = grant == null || grant.payload().isEdge() ? ofEdges : ofOthers;
-        return rates.take(from, bytes, SteadyClock.CLOCK.instant());
+        return rates.tryTake(from, SignedDatagram.cost(bytes), SteadyClock.CLOCK.instant());
     }
 }

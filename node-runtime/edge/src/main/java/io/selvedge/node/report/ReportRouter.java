@@ -9,12 +9,11 @@ import io.selvedge.model.RecordKey;
 import io.selvedge.model.Subject;
 import io.selvedge.node.status.Backlog;
 import io.selvedge.node.status.SteadyClock;
-import io.selvedge.replication.gossip.HubReportLimiter;
-import io.selvedge.replication.node.SenderRateLimiter;
+import io.selvedge.ratelimit.FloodLimits;
+import io.selvedge.ratelimit.KeyedLimiter;
 import io.selvedge.replication.record.Envelope;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.trust.View;
-import io.selvedge.report.JournalQuota;
 import io.selvedge.wire.MalformedRecord;
 import io.selvedge.wire.ReportMessage;
 import io.selvedge.wire.ReportMessageCodec;
@@ -33,17 +32,16 @@ import org.slf4j.LoggerFactory;
  */
 final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
     private static final Logger LOG = LoggerFactory.getLogger(ReportRouter.class);
-    private static final int ROOM = 256;
 
     private final Room toOutbox = new Room();
     private final Room toGateway = new Room();
     private final RecordVerifier verifier = new RecordVerifier();
     private final ReportRates rates = new ReportRates();
-    private final SenderRateLimiter<Subject> shares =
-            SenderRateLimiter.counting(
-                    JournalQuota.MESSAGES_PER_SECOND, JournalQuota.MESSAGES_AT_ONCE);
-    private final HubReportLimiter hubs =
-            new HubReportLimiter(JournalQuota.MESSAGES_PER_SECOND, JournalQuota.MESSAGES_AT_ONCE);
+    private final KeyedLimiter<Subject> shares = new KeyedLimiter<>(FloodLimits.REPORT_MESSAGES);
+
+    /** Limits cloud nodes, which also get a reserve and a token for each message of other nodes. */
+    private final KeyedLimiter<Subject> hubs = new KeyedLimiter<>(FloodLimits.REPORT_MESSAGES);
+
     private final Subject self;
     private final Supplier<@Nullable View> view;
     private final Receiver receiver;
@@ -124,11 +122,11 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
         var now = SteadyClock.CLOCK.instant();
         if (grant.isHub()) {
             return mayAnswer(believed, node, grant)
-                    || hubs.take(node, believed.grants().size(), now);
+                    || hubs.bucket(node).withReserve(believed.grants().size()).tryTake(1, now);
         }
-        boolean keeps = shares.take(node, 0, now);
+        boolean keeps = shares.tryTake(node, 1, now);
         if (keeps) {
-            hubs.news(1);
+            hubs.creditAll(1);
         }
         return keeps;
     }
@@ -143,7 +141,7 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
 
     /** For a bounded number of messages. Thread-safe. */
     private static final class Room {
-        private final Semaphore places = new Semaphore(ROOM);
+        private final Semaphore places = new Semaphore(FloodLimits.MAX_QUEUED_REPORTS);
         private final AtomicLong shed = new AtomicLong();
 
         boolean enter() {
@@ -159,7 +157,7 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
         }
 
         Backlog backlog() {
-            return new Backlog(ROOM - places.availablePermits(), shed.get());
+            return new Backlog(FloodLimits.MAX_QUEUED_REPORTS - places.availablePermits(), shed.get());
         }
     }
 }

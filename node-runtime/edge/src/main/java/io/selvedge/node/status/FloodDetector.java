@@ -4,10 +4,10 @@ package io.selvedge.node.status;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.ratelimit.BoundedCache;
-import io.selvedge.replication.gossip.GossipSettings;
+import io.selvedge.ratelimit.FloodLimits;
+import io.selvedge.ratelimit.KeyedLimiter;
+import io.selvedge.ratelimit.Rate;
 import io.selvedge.replication.gossip.RateClass;
-import io.selvedge.replication.node.SenderRateLimiter;
-import io.selvedge.report.OutboxSettings;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
@@ -20,42 +20,25 @@ import org.jspecify.annotations.Nullable;
  * its tier. Thread-safe.
  */
 public final class FloodDetector {
-    /** Half as many again as an edge allows itself. */
-    static final int GOSSIP_PER_SECOND = GossipSettings.TO_HUB_PER_SECOND * 3 / 2;
-
-    static final int REPORTS_PER_SECOND = OutboxSettings.BATCHES_PER_SECOND * 5 / 4;
-
-    static final int AT_ONCE = GossipSettings.TO_HUB_AT_ONCE * 5 / 4;
-
-    static final int PEAK = GossipSettings.HUB_HEARS;
-
-    /** For so long datagrams may be held up on their way, and then come all at once. */
-    static final int LATE_SECONDS = 3;
-
-    /** A connector's tunnel carries for many: it is slowed only above what any release has sent. */
-    static final int CONNECTOR_PER_SECOND = 160;
-
-    private static final int CONNECTOR_AT_ONCE = 512;
     private static final Duration UNHEARD = Duration.ofSeconds(1);
     private static final int UNHEARD_MAX = 1_024;
 
-    private final Door gossip = new Door(GOSSIP_PER_SECOND);
-    private final Door reports = new Door(REPORTS_PER_SECOND);
+    private final Door gossip = new Door(FloodLimits.FLOOD_GOSSIP);
+    private final Door reports = new Door(FloodLimits.FLOOD_REPORTS);
     private final Set<IpAddress> beyond = new HashSet<>();
 
     private final Function<IpAddress, @Nullable RateClass> tiers;
 
     private record Door(
-            SenderRateLimiter<IpAddress> lasting,
-            SenderRateLimiter<IpAddress> peak,
-            SenderRateLimiter<IpAddress> connectors,
+            KeyedLimiter<IpAddress> lasting,
+            KeyedLimiter<IpAddress> peak,
+            KeyedLimiter<IpAddress> connectors,
             BoundedCache<IpAddress, Instant> unheardUntil) {
-        Door(int perSecond) {
+        Door(Rate sustained) {
             this(
-                    SenderRateLimiter.counting(perSecond, AT_ONCE),
-                    SenderRateLimiter.counting(
-                            PEAK, GossipSettings.TO_HUB_BURST + LATE_SECONDS * PEAK),
-                    SenderRateLimiter.counting(CONNECTOR_PER_SECOND, CONNECTOR_AT_ONCE),
+                    new KeyedLimiter<>(sustained),
+                    new KeyedLimiter<>(FloodLimits.FLOOD_PEAK),
+                    new KeyedLimiter<>(FloodLimits.FLOOD_CONNECTOR),
                     new BoundedCache<>(UNHEARD_MAX));
         }
     }
@@ -82,11 +65,11 @@ public final class FloodDetector {
         if (tier == null || !tier.isPaced()) {
             return true;
         }
-        boolean paced = door.peak().take(from, 0, now);
+        boolean paced = door.peak().tryTake(from, 1, now);
         boolean bearable =
                 tier.isHub()
-                        ? door.connectors().take(from, 0, now)
-                        : door.lasting().take(from, 0, now) && paced;
+                        ? door.connectors().tryTake(from, 1, now)
+                        : door.lasting().tryTake(from, 1, now) && paced;
         if (!bearable) {
             beyond.add(from);
         }

@@ -4,16 +4,18 @@ package io.selvedge.driver.ip;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.ratelimit.Throttle;
 import java.time.Duration;
+import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
 class EventThrottleTest {
-    private final EventThrottle pace = new EventThrottle(0);
+    private final Throttle pace = KernelMonitor.foreignRuleThrottle();
 
     @Test
     void whatIsSeldomIsToldAtOnce() {
         for (int i = 0; i < 10; i++) {
-            assertThat(pace.take(Duration.ofSeconds(10L * i).toNanos())).isZero();
+            assertThat(reserve(Duration.ofSeconds(10L * i).toNanos())).isZero();
         }
     }
 
@@ -21,9 +23,14 @@ class EventThrottleTest {
     void whatNeverEndsIsToldEveryTwoMinutesAndAfterARestAtOnceAgain() {
         long now = 0;
         for (int i = 0; i < 20; i++) {
-            now += pace.take(now);
+            now += reserve(now);
         }
-        assertThat(Duration.ofNanos(pace.take(now))).hasMinutes(2);
-        assertThat(pace.take(now + Duration.ofMinutes(5).toNanos())).isZero();
+        assertThat(Duration.ofNanos(reserve(now))).hasMinutes(2);
+        assertThat(reserve(now + Duration.ofMinutes(5).toNanos())).isZero();
+    }
+
+    /** Returns the delay in nanoseconds for a change at the given time in nanoseconds. */
+    private long reserve(long nanos) {
+        return Duration.ofMillis(pace.reserve(Instant.EPOCH.plusNanos(nanos))).toNanos();
     }
 }

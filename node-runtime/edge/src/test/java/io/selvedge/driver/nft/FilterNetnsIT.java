@@ -13,6 +13,7 @@ import io.selvedge.plan.Diff;
 import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.Planned;
 import io.selvedge.plan.Reason;
+import io.selvedge.ratelimit.FloodLimits;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -203,7 +204,7 @@ class FilterNetnsIT {
     })
     void whoFloodsIsCutOffAndNobodyElse(int port, String flooder, String other, String to)
             throws IOException {
-        var limit = port == 7946 ? SenderLimit.GOSSIP : SenderLimit.REPORTS;
+        var limit = port == 7946 ? FloodLimits.NFT_GOSSIP : FloodLimits.NFT_REPORTS;
         var planned = standard();
         planned.add(new FilterResource.Fabric(Cidr.parse("fd71::/64")));
         plan(planned);
@@ -239,12 +240,12 @@ class FilterNetnsIT {
                 .as("a tunnel that is only busy, behind the same NAT")
                 .isZero();
         assertThat(brake.slowed()).containsExactly(IpAddress.parse("100.71.0.12"));
-        assertThat(brakedAfter("AAAA")).isBetween(1L, 3_000L - TunnelPolicer.PACKETS_PER_SECOND);
+        assertThat(brakedAfter("AAAA")).isBetween(1L, 3_000L - FloodLimits.POLICED_PACKETS.tokens());
 
         brake.look(busyTunnels(3), TunnelPolicer.CALM_MILLIS);
         assertThat(node.exec("nft list tables")).contains(TunnelPolicer.TABLE);
         node.exec("nft flush set inet selvedge gossip4"); // as after a while at the brake's rate
-        send("100.71.0.12", "100.71.0.11", 7946, 8 * TunnelPolicer.PACKETS_PER_SECOND);
+        send("100.71.0.12", "100.71.0.11", 7946, 8 * FloodLimits.POLICED_PACKETS.tokens());
         brake.look(busyTunnels(3), 2 * TunnelPolicer.CALM_MILLIS);
         assertThat(node.exec("nft list tables"))
                 .as("it goes on, as far as the brake lets it")
@@ -269,7 +270,7 @@ class FilterNetnsIT {
         assertThat(brake.slowed()).containsExactly(IpAddress.parse("100.71.0.12"));
 
         node.exec("nft flush set inet selvedge others4");
-        peer.exec("bash", echoes.formatted(10 * TunnelPolicer.PACKETS_PER_SECOND));
+        peer.exec("bash", echoes.formatted(10 * FloodLimits.POLICED_PACKETS.tokens()));
         brake.look(busyTunnels(1), 2 * TunnelPolicer.CALM_MILLIS);
         assertThat(brake.slowed()).as("it goes on").isNotEmpty();
         brake.look(busyTunnels(1), 4 * TunnelPolicer.CALM_MILLIS);

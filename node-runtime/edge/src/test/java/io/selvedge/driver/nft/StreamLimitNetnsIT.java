@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.selvedge.model.Cidr;
 import io.selvedge.node.testing.NetworkNamespace;
 import io.selvedge.plan.FilterResource;
+import io.selvedge.ratelimit.FloodLimits;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.ConnectException;
@@ -69,7 +70,7 @@ class StreamLimitNetnsIT {
 
     @Test
     void onlyConnectionsThatAreAcceptedCount() throws IOException {
-        int burst = StreamLimit.CONNECTIONS.burst;
+        int burst = FloodLimits.TCP_CONNECTIONS.burst();
         for (int i = 0; i < 2 * burst; i++) {
             assertThatThrownBy(() -> connect(EDGE)).isInstanceOf(ConnectException.class);
         }
@@ -88,7 +89,7 @@ class StreamLimitNetnsIT {
 
     @Test
     void muchComesLateAndWhole() throws IOException {
-        int burst = StreamLimit.OCTETS.burst;
+        int burst = FloodLimits.TCP_BYTES.burst();
         try (var server = listen()) {
             pass(server, AUTHORITY, 2 * burst / 1_000, 1_000);
             pass(server, OTHER, burst / 1_000, 1_000);
@@ -104,7 +105,7 @@ class StreamLimitNetnsIT {
 
     @Test
     void soDoesLittleThatComesOften() throws IOException {
-        int burst = StreamLimit.SEGMENTS.burst;
+        int burst = FloodLimits.TCP_SEGMENTS.burst();
         try (var server = listen()) {
             pass(server, AUTHORITY, 2 * burst, 1);
             pass(server, OTHER, burst / 2, 1);

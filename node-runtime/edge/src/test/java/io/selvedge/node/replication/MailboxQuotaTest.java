@@ -5,6 +5,7 @@ package io.selvedge.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.node.status.Backlog;
+import io.selvedge.ratelimit.FloodLimits;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -17,7 +18,7 @@ class MailboxQuotaTest {
     @Test
     void whoFloodsLeavesRoomForOthers() {
         int entered = flood(1, 10_000);
-        assertThat(entered).isPositive().isLessThan(MailboxQuota.SENDER_BYTES_MAX / SIZE);
+        assertThat(entered).isPositive().isLessThan(FloodLimits.MAX_SENDER_MAILBOX_BYTES / SIZE);
         assertThat(inbox.takeOverrun()).isEqualTo(10_000 - entered);
         assertThat(inbox.takeOverrun()).isZero();
         assertThat(inbox.backlog()).isEqualTo(new Backlog(entered, 10_000 - entered));
@@ -31,8 +32,8 @@ class MailboxQuotaTest {
             entered += flood(sender, 1_000);
         }
         assertThat(entered * SIZE)
-                .isLessThan(MailboxQuota.BYTES_MAX)
-                .isGreaterThan(MailboxQuota.BYTES_MAX / 2);
+                .isLessThan(FloodLimits.MAX_MAILBOX_BYTES)
+                .isGreaterThan(FloodLimits.MAX_MAILBOX_BYTES / 2);
     }
 
     @Test

@@ -4,16 +4,14 @@ package io.selvedge.node.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.driver.nft.SenderLimit;
 import io.selvedge.driver.nft.SenderLimitTest;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Hlc;
 import io.selvedge.node.status.Backlog;
 import io.selvedge.node.testing.SmallFabric;
-import io.selvedge.replication.node.SenderRateLimiter;
+import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.replication.record.Envelope;
 import io.selvedge.replication.record.Signer;
-import io.selvedge.report.JournalQuota;
 import io.selvedge.wire.ReportMessage;
 import io.selvedge.wire.ReportMessage.Hello;
 import io.selvedge.wire.ReportMessageCodec;
@@ -64,7 +62,7 @@ class ReportRouterTest {
             router.accept(fabric.address(1), hello);
         }
         int flooded = heard.size();
-        assertThat(flooded).isBetween(JournalQuota.MESSAGES_AT_ONCE, 200);
+        assertThat(flooded).isBetween(FloodLimits.REPORT_MESSAGES.burst(), 200);
 
         router.accept(fabric.address(2), hello(fabric.signer(2)));
         assertThat(heard).hasSize(flooded + 1);
@@ -77,7 +75,7 @@ class ReportRouterTest {
             router.accept(fabric.address(3), hello);
         }
         int flooded = heard.size();
-        assertThat(flooded).isBetween(JournalQuota.MESSAGES_AT_ONCE, 200);
+        assertThat(flooded).isBetween(FloodLimits.REPORT_MESSAGES.burst(), 200);
 
         for (int i = 0; i < 20; i++) {
             router.accept(fabric.address(1), hello(fabric.signer(1)));
@@ -113,8 +111,8 @@ class ReportRouterTest {
     @Test
     void whomItWouldHearIsNotCutOffByTheKernel() {
         SenderLimitTest.assertLoose(
-                SenderLimit.REPORTS,
-                new SenderRateLimiter<>(ReportRates.PER_SECOND, ReportRates.BURST));
+                FloodLimits.NFT_REPORTS,
+                FloodLimits.CLOUD_REPORT_BYTES);
     }
 
     private static Bytes hello(Signer signer) {

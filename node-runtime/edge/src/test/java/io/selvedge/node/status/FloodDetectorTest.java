@@ -2,13 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.status;
 
-import static io.selvedge.replication.gossip.GossipSettings.TO_HUB_PEAK;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.replication.gossip.GossipSettings;
+import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.replication.gossip.RateClass;
-import io.selvedge.report.OutboxSettings;
 import java.time.Instant;
 import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
@@ -17,18 +15,20 @@ import org.junit.jupiter.api.Test;
 class FloodDetectorTest {
     private static final IpAddress SENDER = IpAddress.parse("100.64.0.11");
 
+    private static final int DELAY_SECONDS = 3;
+
     private RateClass tier = RateClass.EDGE;
     private final FloodDetector talkers = new FloodDetector(_ -> tier);
     private Instant now = Instant.EPOCH;
 
     @Test
     void anEdgeThatSendsAllItMayIsNoFlood() {
-        IntStream.range(0, FloodDetector.LATE_SECONDS * TO_HUB_PEAK)
+        IntStream.range(0, DELAY_SECONDS * FloodLimits.PEAK_SEND.tokens())
                 .forEach(_ -> talkers.gossiped(SENDER, Instant.EPOCH));
-        send(TO_HUB_PEAK, GossipSettings.TO_HUB_AT_ONCE / TO_HUB_PEAK - 1, talkers::gossiped);
-        send(GossipSettings.TO_HUB_PER_SECOND, 3_600, talkers::gossiped);
-        send(TO_HUB_PEAK, GossipSettings.TO_HUB_AT_ONCE / TO_HUB_PEAK, talkers::reported);
-        send(OutboxSettings.BATCHES_PER_SECOND, 3_600, talkers::reported);
+        send(FloodLimits.PEAK_SEND.tokens(), FloodLimits.GOSSIP_SEND.burst() / FloodLimits.PEAK_SEND.tokens() - 1, talkers::gossiped);
+        send(FloodLimits.GOSSIP_SEND.tokens(), 3_600, talkers::gossiped);
+        send(FloodLimits.PEAK_SEND.tokens(), FloodLimits.GOSSIP_SEND.burst() / FloodLimits.PEAK_SEND.tokens(), talkers::reported);
+        send(FloodLimits.REPORT_SEND.tokens(), 3_600, talkers::reported);
 
         assertThat(talkers.take()).isEmpty();
     }
@@ -46,20 +46,20 @@ class FloodDetectorTest {
     @Test
     void aConnectorIsHeardAtItsPeakForGood() {
         tier = RateClass.CONNECTOR;
-        send(TO_HUB_PEAK, 3_600, heard(true));
+        send(FloodLimits.PEAK_SEND.tokens(), 3_600, heard(true));
         assertThat(talkers.take()).isEmpty();
     }
 
     @Test
     void aboveItItIsNotReadAndFarAboveItIsSlowed() {
         tier = RateClass.CONNECTOR;
-        send(FloodDetector.CONNECTOR_PER_SECOND, 60, talkers::reported);
+        send(FloodLimits.FLOOD_CONNECTOR.tokens(), 60, talkers::reported);
         assertThat(talkers.reported(SENDER, now)).isFalse();
         assertThat(talkers.gossiped(SENDER, now)).isTrue();
-        send(FloodDetector.CONNECTOR_PER_SECOND, 2, talkers::gossiped);
-        send(FloodDetector.CONNECTOR_PER_SECOND, 60, heard(false));
-        send(TO_HUB_PEAK, 2, talkers::gossiped);
-        send(TO_HUB_PEAK, 60, heard(true));
+        send(FloodLimits.FLOOD_CONNECTOR.tokens(), 2, talkers::gossiped);
+        send(FloodLimits.FLOOD_CONNECTOR.tokens(), 60, heard(false));
+        send(FloodLimits.PEAK_SEND.tokens(), 2, talkers::gossiped);
+        send(FloodLimits.PEAK_SEND.tokens(), 60, heard(true));
         assertThat(talkers.take()).isEmpty();
 
         send(300, 4, talkers::gossiped);

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.ratelimit.FloodLimits;
+import io.selvedge.ratelimit.Quota;
+import io.selvedge.ratelimit.Rate;
+import io.selvedge.replication.gossip.GossipSettings;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+
+/** Checks that the values in {@code docs/reference/limits.md} equal the values in the code. */
+class LimitsPageTest {
+    private static final Path PAGE = Path.of("../../docs/reference/limits.md");
+
+    /** Matches a number with an optional binary unit, or a period without a number. */
+    private static final Pattern QUANTITY =
+            Pattern.compile("(\\d[\\d,]*)(?: (KiB|MiB))?|per (second|minute)");
+
+    private static final Map<String, Long> UNITS =
+            Map.of("KiB", 1L << 10, "MiB", 1L << 20, "second", 1L, "minute", 60L);
+
+    @Test
+    void thePageListsExactlyTheConstantsWithTheirValues() throws Exception {
+        var expected = new TreeMap<String, List<Long>>();
+        for (var field : FloodLimits.class.getFields()) {
+            expected.put(
+                    "`" + field.getName() + "`",
+                    field.get(null) instanceof Rate rate
+                            ? numbers(rate)
+                            : List.of((long) field.getInt(null)));
+        }
+        var documented = rows();
+        documented.keySet().removeIf(name -> !name.matches("`[A-Z_]+`"));
+
+        assertThat(documented).isEqualTo(expected);
+    }
+
+    @Test
+    void thePageListsTheGossipBudgets() throws IOException {
+        var settings = GossipSettings.DEFAULT;
+        long tick = settings.tick().toMillis();
+        assertThat(rows())
+                .containsEntry("Neighbour budget", List.of((long) settings.budgetBytes(), tick))
+                .containsEntry("Total budget", List.of((long) settings.totalBytes(), tick))
+                .containsEntry("Receive budget", numbers(settings.receiveRate()))
+                .containsEntry("Record store", List.of(settings.heldBytesMax()));
+    }
+
+    @Test
+    void thePageListsTheWriterQuotas() throws IOException {
+        assertThat(rows())
+                .containsEntry("Unknown writer", numbers(Quota.STRANGER))
+                .containsEntry("Edge or cloud agent", numbers(Quota.NODE))
+                .containsEntry("Cloud node", numbers(Quota.ofHub(1_024)))
+                .containsEntry("Connector, on a cloud node", numbers(Quota.betweenHubs(1_024)))
+                .containsEntry("Authority key", numbers(Quota.AUTHORITY));
+    }
+
+    @Test
+    void thePageListsTheDefaultDnsRates() throws IOException {
+        var defaults =
+                Pattern.compile("rate \\{ pod = (\\d+), \\w+ = (\\d+) }")
+                        .matcher(Files.readString(Path.of("src/main/resources/reference.conf")));
+        assertThat(defaults.find()).isTrue();
+        assertThat(rows())
+                .containsEntry("Pod responses", List.of(Long.valueOf(defaults.group(1)), 1L))
+                .containsEntry("External responses", List.of(Long.valueOf(defaults.group(2)), 1L));
+    }
+
+    /** Returns the quantities in the second cell of each table row, by the row's first cell. */
+    private static Map<String, List<Long>> rows() throws IOException {
+        var rows = new TreeMap<String, List<Long>>();
+        for (var line : Files.readAllLines(PAGE)) {
+            if (line.startsWith("| ")) {
+                var cells = line.split("\\|", -1);
+                rows.put(cells[1].strip(), quantities(cells[2]));
+            }
+        }
+        return rows;
+    }
+
+    private static List<Long> quantities(String cell) {
+        var quantities = new ArrayList<Long>();
+        for (var match = QUANTITY.matcher(cell); match.find(); ) {
+            var digits = match.group(1);
+            var unit = digits == null ? match.group(3) : match.group(2);
+            long number = digits == null ? 1 : Long.parseLong(digits.replace(",", ""));
+            quantities.add(unit == null ? number : number * UNITS.getOrDefault(unit, 1L));
+        }
+        return quantities;
+    }
+
+    private static List<Long> numbers(Rate rate) {
+        return List.of((long) rate.tokens(), (long) rate.seconds(), (long) rate.burst());
+    }
+
+    private static List<Long> numbers(Quota quota) {
+        var numbers = new ArrayList<>(numbers(quota.rate()));
+        numbers.addAll(List.of((long) quota.recordsMax(), quota.bytesMax()));
+        return numbers;
+    }
+}
