@@ -26,8 +26,8 @@ class PurityTest {
         "io.selvedge.actors.authority..",
         "io.selvedge.actors.node..",
         "io.selvedge.actors.tunnel..",
-        "io.selvedge.actors.named..",
-        "io.selvedge.actors.intent.."
+        "io.selvedge.actors.resource..",
+        "io.selvedge.intent.."
     };
 
     @ArchTest

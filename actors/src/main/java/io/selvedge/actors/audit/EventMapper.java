@@ -5,7 +5,7 @@ package io.selvedge.actors.audit;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.fabric.FabricEvent;
-import io.selvedge.actors.named.NamedEvent;
+import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.tunnel.TunnelEvent;
 import io.selvedge.model.Cause;
@@ -63,7 +63,7 @@ record EventMapper(
             case FabricEvent of -> FabricEventMapper.read(of);
             case NodeEvent of -> NodeEventMapper.read(entity, of);
             case TunnelEvent of -> TunnelEventMapper.read(entity, of);
-            case NamedEvent of -> ResourceEventMapper.read(of);
+            case ResourceEvent of -> ResourceEventMapper.read(of);
             default -> said(event.toString());
         };
     }

@@ -6,7 +6,7 @@ import static io.selvedge.actors.audit.EventMapper.said;
 import static io.selvedge.actors.audit.FabricEventMapper.texts;
 
 import io.selvedge.actors.entity.IntentVersion;
-import io.selvedge.actors.named.NamedEvent;
+import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.ServiceSpec;
 import org.jspecify.annotations.Nullable;
@@ -17,20 +17,20 @@ final class ResourceEventMapper {
 
     private ResourceEventMapper() {}
 
-    static EventMapper read(NamedEvent event) {
+    static EventMapper read(ResourceEvent event) {
         return switch (event) {
-            case NamedEvent.Declared(var mandate, Community community) -> {
+            case ResourceEvent.Declared(var mandate, Community community) -> {
                 var members = texts(community.members());
                 yield declared(
                         mandate, "with %d members", members.size(), new Fact.OfCommunity(members));
             }
-            case NamedEvent.Declared(var mandate, ServiceSpec spec) ->
+            case ResourceEvent.Declared(var mandate, ServiceSpec spec) ->
                     declared(mandate, "with %d pods", spec.pods().size(), fact(spec));
-            case NamedEvent.Declared(_, var other) ->
+            case ResourceEvent.Declared(_, var other) ->
                     throw new IllegalArgumentException(other.type() + " has no name");
-            case NamedEvent.Removed(var mandate) -> removed(mandate);
-            case NamedEvent.Recovered(var record) -> EventMapper.recovered(record);
-            case NamedEvent.Published(var record) -> EventMapper.published(record);
+            case ResourceEvent.Removed(var mandate) -> removed(mandate);
+            case ResourceEvent.Recovered(var record) -> EventMapper.recovered(record);
+            case ResourceEvent.Published(var record) -> EventMapper.published(record);
         };
     }
 

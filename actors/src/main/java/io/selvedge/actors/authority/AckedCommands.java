@@ -7,7 +7,7 @@ import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.IntentVersion;
-import io.selvedge.actors.named.NamedCommand;
+import io.selvedge.actors.resource.ResourceCommand;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -53,7 +53,7 @@ public final class AckedCommands {
     private static Object wanted(EntityCommand command) {
         return switch (command) {
             case NodeCommand.Declare(_, var spec) -> spec;
-            case NamedCommand.Declare(_, var record) -> record;
+            case ResourceCommand.Declare(_, var record) -> record;
             default -> command.getClass();
         };
     }

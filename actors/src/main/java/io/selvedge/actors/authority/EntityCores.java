@@ -8,9 +8,9 @@ import io.selvedge.actors.command.TunnelCommand;
 import io.selvedge.actors.entity.EntityDefinition;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.fabric.FabricEntity;
-import io.selvedge.actors.named.NamedCommand;
-import io.selvedge.actors.named.NamedEntity;
-import io.selvedge.actors.named.NamedKind;
+import io.selvedge.actors.resource.ResourceCommand;
+import io.selvedge.actors.resource.ResourceEntity;
+import io.selvedge.actors.resource.NamedKind;
 import io.selvedge.actors.node.NodeEntity;
 import io.selvedge.actors.tunnel.TunnelEntity;
 import io.selvedge.model.Bytes;
@@ -47,6 +47,6 @@ public record EntityCores(String cluster, Signer signer) {
 
     private EntityDefinition<?, ?, ?> named(NamedKind kind, String name) {
         return new EntityDefinition<>(
-                new NamedEntity(kind, cluster, name, signer), NamedCommand.class);
+                new ResourceEntity(kind, cluster, name, signer), ResourceCommand.class);
     }
 }

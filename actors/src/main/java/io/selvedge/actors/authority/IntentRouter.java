@@ -15,7 +15,7 @@ import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.MessageChunks;
 import io.selvedge.actors.fabric.FabricPrefixes;
 import io.selvedge.actors.fabric.NodeDirectory;
-import io.selvedge.actors.named.NamedCommand;
+import io.selvedge.actors.resource.ResourceCommand;
 import io.selvedge.actors.publication.SlotOwners;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
@@ -165,7 +165,7 @@ public final class IntentRouter {
 
     /** Of a service by its bytes: its words are long, and there may be thousands to measure. */
     private static int size(EntityCommand command) {
-        return command instanceof NamedCommand.Declare(_, ServiceSpec spec)
+        return command instanceof ResourceCommand.Declare(_, ServiceSpec spec)
                 ? 2 * RecordCodec.payload(spec).size()
                 : MessageChunks.size(command.toString());
     }
@@ -200,7 +200,7 @@ public final class IntentRouter {
         return switch (kind) {
             case CLUSTER -> new FabricCommand.Found(records);
             case NODE -> new NodeCommand.Found(records);
-            case COMMUNITY, SERVICE -> new NamedCommand.Found(kind, records);
+            case COMMUNITY, SERVICE -> new ResourceCommand.Found(kind, records);
             case TUNNEL -> throw new IllegalArgumentException("a tunnel writes nothing");
         };
     }
@@ -235,7 +235,7 @@ public final class IntentRouter {
                                 ? intent.communities()
                                 : intent.services();
                 if (!wanted.containsKey(entity.id())) {
-                    send(entity, new NamedCommand.Remove(entity.kind(), directory.mandate()));
+                    send(entity, new ResourceCommand.Remove(entity.kind(), directory.mandate()));
                 }
             }
             return new Routes(outgoing, problems);
@@ -301,14 +301,14 @@ public final class IntentRouter {
             }
             send(
                     new EntityId(EntityKind.COMMUNITY, community.name()),
-                    new NamedCommand.Declare(
+                    new ResourceCommand.Declare(
                             directory.mandate(), new Community(community.name(), members)));
         }
 
         private void route(String name, ServiceIntent service) {
             send(
                     new EntityId(EntityKind.SERVICE, name),
-                    new NamedCommand.Declare(
+                    new ResourceCommand.Declare(
                             directory.mandate(), memory.spec(name, service, present)));
         }
 

@@ -7,7 +7,7 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.command.TunnelCommand;
-import io.selvedge.actors.named.NamedCommand;
+import io.selvedge.actors.resource.ResourceCommand;
 
 /**
  * How commands are named where any of them may stand. A name keeps its meaning: {@code
@@ -28,8 +28,8 @@ import io.selvedge.actors.named.NamedCommand;
     @JsonSubTypes.Type(name = "node.take", value = NodeCommand.Take.class),
     @JsonSubTypes.Type(name = "node.told", value = NodeCommand.Told.class),
     @JsonSubTypes.Type(name = "tunnel.hear", value = TunnelCommand.Hear.class),
-    @JsonSubTypes.Type(name = "named.declare", value = NamedCommand.Declare.class),
-    @JsonSubTypes.Type(name = "named.remove", value = NamedCommand.Remove.class),
-    @JsonSubTypes.Type(name = "named.found", value = NamedCommand.Found.class)
+    @JsonSubTypes.Type(name = "named.declare", value = ResourceCommand.Declare.class),
+    @JsonSubTypes.Type(name = "named.remove", value = ResourceCommand.Remove.class),
+    @JsonSubTypes.Type(name = "named.found", value = ResourceCommand.Found.class)
 })
 interface CommandMixin {}

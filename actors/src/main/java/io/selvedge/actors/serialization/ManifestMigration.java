@@ -9,8 +9,8 @@ import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueFactory;
 import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.actors.fabric.FabricState;
-import io.selvedge.actors.named.NamedEvent;
-import io.selvedge.actors.named.NamedState;
+import io.selvedge.actors.resource.ResourceEvent;
+import io.selvedge.actors.resource.ResourceState;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -24,10 +24,10 @@ public final class ManifestMigration extends JacksonMigration {
             Map.of(
                     "io.selvedge.actors.cluster.ClusterEvent", FabricEvent.class,
                     "io.selvedge.actors.cluster.ClusterState", FabricState.class,
-                    "io.selvedge.actors.community.CommunityEvent", NamedEvent.class,
-                    "io.selvedge.actors.community.CommunityState", NamedState.class,
-                    "io.selvedge.actors.service.ServiceEvent", NamedEvent.class,
-                    "io.selvedge.actors.service.ServiceState", NamedState.class);
+                    "io.selvedge.actors.community.CommunityEvent", ResourceEvent.class,
+                    "io.selvedge.actors.community.CommunityState", ResourceState.class,
+                    "io.selvedge.actors.service.ServiceEvent", ResourceEvent.class,
+                    "io.selvedge.actors.service.ServiceState", ResourceState.class);
 
     /** What has Akka ask here for each former name. */
     static Config settings() {

@@ -9,7 +9,7 @@ import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.ReportId;
-import io.selvedge.actors.named.NamedEvent;
+import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.tunnel.TunnelEvent;
 import io.selvedge.model.Cause;
@@ -79,7 +79,7 @@ final class Past {
         }
         return happen(
                 new EntityId(EntityKind.COMMUNITY, name),
-                new NamedEvent.Declared(MANDATE, new Community(name, subjects)),
+                new ResourceEvent.Declared(MANDATE, new Community(name, subjects)),
                 minute);
     }
 

@@ -11,7 +11,7 @@ import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.MessageChunks;
 import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.actors.fabric.NodeDirectory;
-import io.selvedge.actors.named.NamedEvent;
+import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.publication.SlotOwners;
 import io.selvedge.model.Bytes;
@@ -154,7 +154,7 @@ final class Rehearsal {
         return switch (event) {
             case FabricEvent.Published(var record) -> Optional.of(record);
             case NodeEvent.Published(var record) -> Optional.of(record);
-            case NamedEvent.Published(var record) -> Optional.of(record);
+            case ResourceEvent.Published(var record) -> Optional.of(record);
             default -> Optional.empty();
         };
     }

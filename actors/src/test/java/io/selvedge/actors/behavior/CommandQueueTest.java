@@ -10,7 +10,7 @@ import io.selvedge.actors.behavior.EntityMessage.Next;
 import io.selvedge.actors.behavior.EntityMessage.Order;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
-import io.selvedge.actors.named.NamedCommand;
+import io.selvedge.actors.resource.ResourceCommand;
 import java.util.ArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
@@ -50,6 +50,6 @@ class CommandQueueTest {
 
     private static EntityMessage order(int revision) {
         var mandate = new IntentVersion(1, revision);
-        return new Order(new NamedCommand.Remove(EntityKind.COMMUNITY, mandate), null);
+        return new Order(new ResourceCommand.Remove(EntityKind.COMMUNITY, mandate), null);
     }
 }

@@ -13,7 +13,7 @@ import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.Query;
 import io.selvedge.actors.entity.QueryResult;
-import io.selvedge.actors.named.NamedEvent;
+import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.ServiceIntent;
@@ -74,7 +74,7 @@ class IntentReconcilerTest {
                 .containsExactly(new EntityId(EntityKind.SERVICE, "shop/till"));
         assertThat(authority.since(before).stream().map(each -> each.event()))
                 .isNotEmpty()
-                .allMatch(NamedEvent.class::isInstance);
+                .allMatch(ResourceEvent.class::isInstance);
     }
 
     @Test

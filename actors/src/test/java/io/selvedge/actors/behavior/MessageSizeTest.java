@@ -15,7 +15,7 @@ import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.command.TunnelCommand;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.actors.named.NamedCommand;
+import io.selvedge.actors.resource.ResourceCommand;
 import io.selvedge.actors.serialization.JournalModule;
 import io.selvedge.actors.sharding.Sharding;
 import io.selvedge.model.Bytes;
@@ -137,7 +137,7 @@ class MessageSizeTest {
                         FabricCommand.class,
                         NodeCommand.class,
                         TunnelCommand.class,
-                        NamedCommand.class)
+                        ResourceCommand.class)
                 .flatMap(family -> Arrays.stream(family.getPermittedSubclasses()))
                 .map(command ->
                         command.getEnclosingClass().getSimpleName() + "." + command.getSimpleName())

@@ -5,7 +5,7 @@ package io.selvedge.actors.failover;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.selvedge.actors.fabric.FabricEvent;
-import io.selvedge.actors.named.NamedEvent;
+import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.serialization.JournalModule;
 import io.selvedge.actors.tunnel.TunnelEvent;
@@ -63,15 +63,15 @@ record Books(
         var entity = row.getString(1);
         numbers.computeIfAbsent(entity, _ -> new ArrayList<>()).add(row.getLong(2));
         switch (JSON.readValue(row.getBytes(4), Class.forName(row.getString(3)))) {
-            case NamedEvent.Declared(var mandate, Community _) ->
+            case ResourceEvent.Declared(var mandate, Community _) ->
                     revisions
                             .computeIfAbsent(entity, _ -> new ArrayList<>())
                             .add(mandate.revision());
-            case NamedEvent.Published(var record) -> published.add(Word.Published.of(record));
+            case ResourceEvent.Published(var record) -> published.add(Word.Published.of(record));
             case FabricEvent.Published(var record) -> published.add(Word.Published.of(record));
             case FabricEvent.AddressGiven(var _, var address) -> addresses.add(address);
             case NodeEvent.Published(var record) -> published.add(Word.Published.of(record));
-            case FabricEvent _, NodeEvent _, NamedEvent _, TunnelEvent _ -> {}
+            case FabricEvent _, NodeEvent _, ResourceEvent _, TunnelEvent _ -> {}
             default -> throw new IOException("no event of an entity: " + row.getString(3));
         }
     }

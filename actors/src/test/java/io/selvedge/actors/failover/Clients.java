@@ -12,7 +12,7 @@ import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.Query;
 import io.selvedge.actors.entity.QueryResult;
-import io.selvedge.actors.named.NamedCommand;
+import io.selvedge.actors.resource.ResourceCommand;
 import io.selvedge.actors.persistence.EntityNames;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Subject;
@@ -95,7 +95,7 @@ final class Clients {
             var wanted = new Community(community, members(revision));
             var mandate = new IntentVersion(1, revision);
             var envelope =
-                    new CommandEnvelope(community, new NamedCommand.Declare(mandate, wanted));
+                    new CommandEnvelope(community, new ResourceCommand.Declare(mandate, wanted));
             try {
                 var outcome = entities.send(envelope).toCompletableFuture().get();
                 // None when an ask before, whose answer was lost, had been heard.

@@ -14,7 +14,7 @@ import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.ReportId;
 import io.selvedge.actors.fabric.FabricEvent;
-import io.selvedge.actors.named.NamedEvent;
+import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.tunnel.TunnelEvent;
 import io.selvedge.model.Bytes;
@@ -171,10 +171,10 @@ public final class EventExamples {
 
     private static List<Object> named(Payload wanted, SignedRecord record) {
         return List.of(
-                new NamedEvent.Declared(MANDATE, wanted),
-                new NamedEvent.Removed(MANDATE),
-                new NamedEvent.Recovered(record),
-                new NamedEvent.Published(record));
+                new ResourceEvent.Declared(MANDATE, wanted),
+                new ResourceEvent.Removed(MANDATE),
+                new ResourceEvent.Recovered(record),
+                new ResourceEvent.Published(record));
     }
 
     private static List<Object> tunnel() {

@@ -16,8 +16,8 @@ import com.typesafe.config.ConfigFactory;
 import io.selvedge.actors.authority.Journals;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.fabric.FabricEvent;
-import io.selvedge.actors.named.NamedEvent;
-import io.selvedge.actors.named.NamedState;
+import io.selvedge.actors.resource.ResourceEvent;
+import io.selvedge.actors.resource.ResourceState;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.tunnel.TunnelEvent;
 import io.selvedge.model.Report;
@@ -83,7 +83,7 @@ class GoldenEventsTest {
                         FabricEvent.class,
                         NodeEvent.class,
                         TunnelEvent.class,
-                        NamedEvent.class,
+                        ResourceEvent.class,
                         Report.class)
                 .flatMap(family -> Stream.of(family.getPermittedSubclasses()));
     }
@@ -173,11 +173,11 @@ class GoldenEventsTest {
                                 "\"stand\":{\"epoch\":1,\"sequence\":9,\"found\":0,\"records\":{}}")
                         .replace("MANDATE", "\"mandate\":{\"epoch\":1,\"revision\":7}");
         var serialization = SerializationExtension.get(KIT.system());
-        int serializer = serialization.serializerFor(NamedState.class).identifier();
+        int serializer = serialization.serializerFor(ResourceState.class).identifier();
         var state = serialization.deserialize(written.getBytes(UTF_8), serializer, manifest).get();
 
-        assertThat(state).isInstanceOf(NamedState.class);
-        assertThat(((NamedState) state).published().sequence()).isEqualTo(9);
+        assertThat(state).isInstanceOf(ResourceState.class);
+        assertThat(((ResourceState) state).published().sequence()).isEqualTo(9);
         assertThat(new String(serialization.serialize(state).get(), UTF_8)).isEqualTo(written);
     }
 

@@ -36,7 +36,7 @@ class EdgeClassPathIT {
                     "io/selvedge/cli/",
                     "io/selvedge/kube/",
                     "io/selvedge/lab/",
-                    "io/selvedge/manifests/",
+                    "io/selvedge/intent/manifest/",
                     "io/selvedge/sim/",
                     "org/bouncycastle/cert/",
                     "org/flywaydb/",

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kubernetes;
 
-import io.selvedge.kube.watch.ApiAccess;
+import io.selvedge.kube.client.ApiAccess;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

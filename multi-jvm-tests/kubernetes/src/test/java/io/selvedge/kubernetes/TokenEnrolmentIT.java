@@ -11,7 +11,7 @@ import io.selvedge.join.InvitationJoin;
 import io.selvedge.join.JoinEndpoint;
 import io.selvedge.join.JoinRefused;
 import io.selvedge.join.TokenJoining;
-import io.selvedge.manifests.IntentTexts;
+import io.selvedge.intent.manifest.IntentTexts;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.pki.IkeKeys;

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
-import io.selvedge.actors.intent.IntentAssembly;
+import io.selvedge.intent.IntentAssembly;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.model.CloudNetwork;

@@ -2,19 +2,19 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
-import io.selvedge.actors.intent.Declaration;
-import io.selvedge.actors.intent.Declaration.OfCommunity;
-import io.selvedge.actors.intent.Declaration.OfNode;
-import io.selvedge.actors.intent.IntentResult;
-import io.selvedge.actors.intent.Located;
-import io.selvedge.actors.intent.SourceLocation;
+import io.selvedge.intent.Declaration;
+import io.selvedge.intent.Declaration.OfCommunity;
+import io.selvedge.intent.Declaration.OfNode;
+import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.Located;
+import io.selvedge.intent.SourceLocation;
 import io.selvedge.apply.ManifestLocation;
 import io.selvedge.apply.ManifestText;
 import io.selvedge.apply.ProposedChange;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.manifests.FolderChange;
-import io.selvedge.manifests.FolderSnapshot;
-import io.selvedge.manifests.ManifestWriter;
+import io.selvedge.intent.directory.FolderChange;
+import io.selvedge.intent.directory.FolderSnapshot;
+import io.selvedge.intent.manifest.ManifestWriter;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.NodeIntent;

@@ -3,11 +3,11 @@
 package io.selvedge.lab;
 
 import com.fasterxml.jackson.jr.ob.JSON;
-import io.selvedge.actors.intent.Located;
-import io.selvedge.actors.intent.ManifestError;
-import io.selvedge.manifests.Literals;
-import io.selvedge.manifests.ManifestFault;
-import io.selvedge.manifests.YamlField;
+import io.selvedge.intent.Located;
+import io.selvedge.intent.ManifestError;
+import io.selvedge.intent.manifest.Literals;
+import io.selvedge.intent.manifest.ManifestFault;
+import io.selvedge.intent.manifest.YamlField;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;

@@ -6,7 +6,7 @@ import io.selvedge.cli.support.ExitCode;
 import io.selvedge.lab.kubernetes.ClusterFolder;
 import io.selvedge.lab.kubernetes.ControlPlaneCommands;
 import io.selvedge.lab.kubernetes.KubernetesPrograms;
-import io.selvedge.manifests.ManifestObject;
+import io.selvedge.intent.manifest.ManifestObject;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

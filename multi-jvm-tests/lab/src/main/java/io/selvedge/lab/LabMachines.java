@@ -10,7 +10,7 @@ import io.selvedge.disk.AtomicFile;
 import io.selvedge.enrollment.AuthorityFolder;
 import io.selvedge.enrollment.NodeEnrolment;
 import io.selvedge.enrollment.RunningAuthority;
-import io.selvedge.manifests.FolderChange;
+import io.selvedge.intent.directory.FolderChange;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Writer;

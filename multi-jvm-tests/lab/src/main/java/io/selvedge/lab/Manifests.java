@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
-import io.selvedge.manifests.FolderIntent;
-import io.selvedge.manifests.ManifestFault;
-import io.selvedge.manifests.ManifestObject;
+import io.selvedge.intent.directory.FolderIntent;
+import io.selvedge.intent.manifest.ManifestFault;
+import io.selvedge.intent.manifest.ManifestObject;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
-import io.selvedge.actors.intent.SourceLocation;
+import io.selvedge.intent.SourceLocation;
 import java.util.regex.Pattern;
 
 /**

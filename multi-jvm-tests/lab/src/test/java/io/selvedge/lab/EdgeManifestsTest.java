@@ -5,9 +5,9 @@ package io.selvedge.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.selvedge.actors.intent.IntentResult;
-import io.selvedge.manifests.FolderIntent;
-import io.selvedge.manifests.FolderSnapshot;
+import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.directory.FolderIntent;
+import io.selvedge.intent.directory.FolderSnapshot;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;

@@ -4,11 +4,11 @@ package io.selvedge.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.authority.AuthorityFolders;
-import io.selvedge.authority.AuthorityFolders.ClusterSource;
-import io.selvedge.authority.AuthoritySettings;
-import io.selvedge.kube.watch.ApiAccess;
-import io.selvedge.kube.watch.IntentKind;
+import io.selvedge.authority.files.AuthorityFolders;
+import io.selvedge.authority.files.AuthorityFolders.ClusterSource;
+import io.selvedge.authority.files.AuthoritySettings;
+import io.selvedge.kube.client.ApiAccess;
+import io.selvedge.intent.kubernetes.IntentKind;
 import io.selvedge.lab.NodeConfig.Intent;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.authority.RecordKeyFile;
+import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.driver.nft.service.NftServiceTable;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Exec;

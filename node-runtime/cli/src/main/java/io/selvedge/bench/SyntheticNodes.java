@@ -3,8 +3,8 @@
 package io.selvedge.bench;
 
 import io.selvedge.actors.allocation.NodeKeys;
-import io.selvedge.authority.RegisteredNode;
-import io.selvedge.authority.RegistrationsFolder;
+import io.selvedge.authority.files.RegisteredNode;
+import io.selvedge.authority.files.RegistrationsFolder;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.pki.RecordKeys;
 import java.io.IOException;

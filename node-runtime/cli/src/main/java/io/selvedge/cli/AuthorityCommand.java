@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.authority.AuthorityLocation;
-import io.selvedge.authority.AuthorityRebuilder;
+import io.selvedge.authority.recovery.AuthorityLocation;
+import io.selvedge.authority.recovery.AuthorityRebuilder;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandGroup;
 import io.selvedge.cli.support.CommandSummary;

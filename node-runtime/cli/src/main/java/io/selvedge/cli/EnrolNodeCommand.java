@@ -4,7 +4,7 @@ package io.selvedge.cli;
 
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.LocalRoutes;
-import io.selvedge.authority.RegistrationsFolder;
+import io.selvedge.authority.files.RegistrationsFolder;
 import io.selvedge.enrollment.AuthorityFolder;
 import io.selvedge.enrollment.GrantIssuer;
 import io.selvedge.enrollment.NodeEnrolment;

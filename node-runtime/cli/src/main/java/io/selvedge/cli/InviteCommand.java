@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.authority.AuthoritySettings;
+import io.selvedge.authority.files.AuthoritySettings;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.DurationArgument;
 import io.selvedge.cli.support.ExitCode;

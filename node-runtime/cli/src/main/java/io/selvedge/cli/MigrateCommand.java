@@ -13,7 +13,7 @@ import io.selvedge.cli.support.Table;
 import io.selvedge.kube.setup.ClusterClient;
 import io.selvedge.kube.setup.FabEdgeCluster;
 import io.selvedge.kube.setup.MigrationReport;
-import io.selvedge.kube.watch.ApiAccess;
+import io.selvedge.kube.client.ApiAccess;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;

@@ -5,13 +5,13 @@ package io.selvedge.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.jr.ob.JSON;
-import io.selvedge.actors.intent.Declared;
-import io.selvedge.actors.intent.IntentResult;
+import io.selvedge.intent.Declared;
+import io.selvedge.intent.IntentResult;
 import io.selvedge.apply.DemoPlace;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.manifests.EffectiveIntent;
-import io.selvedge.manifests.FolderIntent;
-import io.selvedge.manifests.IntentHash;
+import io.selvedge.intent.manifest.EffectiveIntent;
+import io.selvedge.intent.directory.FolderIntent;
+import io.selvedge.intent.manifest.IntentHash;
 import io.selvedge.node.testing.JsonSchemas;
 import io.selvedge.socket.LineServer;
 import java.io.IOException;

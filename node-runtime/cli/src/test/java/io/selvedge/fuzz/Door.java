@@ -19,7 +19,7 @@ import io.selvedge.explain.ExplainContext;
 import io.selvedge.explain.Explainer;
 import io.selvedge.join.Invitation;
 import io.selvedge.join.JoinRequest;
-import io.selvedge.manifests.ManifestReader;
+import io.selvedge.intent.manifest.ManifestReader;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Version;
 import io.selvedge.node.AnswerParsers;

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.apply;
 
-import io.selvedge.actors.intent.Declaration;
-import io.selvedge.actors.intent.Declared;
+import io.selvedge.intent.Declaration;
+import io.selvedge.intent.Declared;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

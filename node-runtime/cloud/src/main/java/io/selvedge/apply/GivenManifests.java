@@ -4,8 +4,8 @@ package io.selvedge.apply;
 
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.manifests.FolderChange;
-import io.selvedge.manifests.FolderSnapshot;
+import io.selvedge.intent.directory.FolderChange;
+import io.selvedge.intent.directory.FolderSnapshot;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;

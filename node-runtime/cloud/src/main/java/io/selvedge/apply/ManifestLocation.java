@@ -2,16 +2,16 @@
 // Copyright the Selvedge authors
 package io.selvedge.apply;
 
-import io.selvedge.authority.AuthorityFolders;
-import io.selvedge.authority.AuthoritySettings;
-import io.selvedge.authority.RecordKeyFile;
-import io.selvedge.authority.RegistrationsFolder;
+import io.selvedge.authority.files.AuthorityFolders;
+import io.selvedge.authority.files.AuthoritySettings;
+import io.selvedge.authority.files.RecordKeyFile;
+import io.selvedge.authority.files.RegistrationsFolder;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.dryrun.FabricSnapshot;
-import io.selvedge.manifests.EffectiveIntent;
-import io.selvedge.manifests.FolderIntent;
-import io.selvedge.manifests.HostResolver;
+import io.selvedge.intent.manifest.EffectiveIntent;
+import io.selvedge.intent.directory.FolderIntent;
+import io.selvedge.intent.manifest.HostResolver;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;

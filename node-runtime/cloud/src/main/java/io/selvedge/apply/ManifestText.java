@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.apply;
 
-import io.selvedge.actors.intent.Declaration;
-import io.selvedge.actors.intent.Declared;
-import io.selvedge.manifests.FolderSnapshot;
-import io.selvedge.manifests.ManifestReader;
+import io.selvedge.intent.Declaration;
+import io.selvedge.intent.Declared;
+import io.selvedge.intent.directory.FolderSnapshot;
+import io.selvedge.intent.manifest.ManifestReader;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;

@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.apply;
 
-import io.selvedge.actors.intent.Declaration;
-import io.selvedge.actors.intent.Declared;
-import io.selvedge.actors.intent.IntentResult;
-import io.selvedge.actors.intent.LastGood;
-import io.selvedge.manifests.ManifestWriter;
+import io.selvedge.intent.Declaration;
+import io.selvedge.intent.Declared;
+import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.LastGood;
+import io.selvedge.intent.manifest.ManifestWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

@@ -2,16 +2,16 @@
 // Copyright the Selvedge authors
 package io.selvedge.apply;
 
-import io.selvedge.actors.intent.Declared;
-import io.selvedge.actors.intent.IntentResult;
-import io.selvedge.actors.intent.ManifestError;
+import io.selvedge.intent.Declared;
+import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.ManifestError;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.dryrun.Forecast;
 import io.selvedge.dryrun.WhatIf;
-import io.selvedge.manifests.EffectiveIntent;
-import io.selvedge.manifests.FolderChange;
-import io.selvedge.manifests.FolderSnapshot;
+import io.selvedge.intent.manifest.EffectiveIntent;
+import io.selvedge.intent.directory.FolderChange;
+import io.selvedge.intent.directory.FolderSnapshot;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.NodeIntent;
 import java.io.IOException;

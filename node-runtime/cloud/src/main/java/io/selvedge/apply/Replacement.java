@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.apply;
 
-import io.selvedge.actors.intent.Declaration;
+import io.selvedge.intent.Declaration;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.manifests.FolderChange;
-import io.selvedge.manifests.FolderSnapshot;
+import io.selvedge.intent.directory.FolderChange;
+import io.selvedge.intent.directory.FolderSnapshot;
 import java.util.ArrayList;
 import java.util.Map;
 import java.util.Set;

@@ -5,7 +5,7 @@ package io.selvedge.apply;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.JsonView;
-import io.selvedge.manifests.IntentHash;
+import io.selvedge.intent.manifest.IntentHash;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;

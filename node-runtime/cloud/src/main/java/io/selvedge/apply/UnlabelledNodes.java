@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.apply;
 
-import io.selvedge.manifests.NodeManifest;
+import io.selvedge.intent.manifest.NodeManifest;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Role;
 import java.util.Collection;

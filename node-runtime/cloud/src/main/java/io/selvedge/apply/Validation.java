@@ -2,15 +2,15 @@
 // Copyright the Selvedge authors
 package io.selvedge.apply;
 
-import io.selvedge.actors.intent.Declaration;
-import io.selvedge.actors.intent.Declaration.OfFabric;
-import io.selvedge.actors.intent.Declaration.OfNode;
-import io.selvedge.actors.intent.Declared;
-import io.selvedge.actors.intent.IntentAssembly;
-import io.selvedge.actors.intent.LastGood;
-import io.selvedge.actors.intent.ManifestError;
-import io.selvedge.manifests.FolderChange;
-import io.selvedge.manifests.FolderIntent;
+import io.selvedge.intent.Declaration;
+import io.selvedge.intent.Declaration.OfFabric;
+import io.selvedge.intent.Declaration.OfNode;
+import io.selvedge.intent.Declared;
+import io.selvedge.intent.IntentAssembly;
+import io.selvedge.intent.LastGood;
+import io.selvedge.intent.ManifestError;
+import io.selvedge.intent.directory.FolderChange;
+import io.selvedge.intent.directory.FolderIntent;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -2,6 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
+import io.selvedge.authority.files.AuthorityFolders;
+import io.selvedge.authority.files.RecordKeyFile;
+
 import io.selvedge.actors.audit.AuditProjections;
 import io.selvedge.actors.audit.JdbcAuditTrail;
 import io.selvedge.actors.authority.EntityCores;
@@ -16,7 +19,7 @@ import io.selvedge.api.LiveStatus;
 import io.selvedge.bootstrap.Bootstrap;
 import io.selvedge.bootstrap.CloudPeers;
 import io.selvedge.kube.status.KubernetesStatus;
-import io.selvedge.kube.watch.ObjectListener;
+import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.membership.ClusterComponent;
 import io.selvedge.membership.CurrentTls;
 import io.selvedge.membership.TlsStores;

@@ -2,19 +2,23 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
+import io.selvedge.authority.files.AuthorityFolders;
+import io.selvedge.authority.files.RecordKeyFile;
+import io.selvedge.authority.files.RegistrationsFolder;
+
 import io.selvedge.actors.authority.EntityCores;
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.actors.behavior.IntentReconciler.Wish;
 import io.selvedge.actors.behavior.LocalEntities;
-import io.selvedge.actors.intent.IntentResult;
-import io.selvedge.actors.intent.ManifestError;
-import io.selvedge.actors.intent.ReservedCidrs;
+import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.ManifestError;
+import io.selvedge.intent.ReservedCidrs;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalException;
 import io.selvedge.actors.persistence.JournalModeCheck;
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.manifests.FolderIntent;
-import io.selvedge.manifests.LastGoodFile;
+import io.selvedge.intent.directory.FolderIntent;
+import io.selvedge.intent.manifest.LastGoodFile;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.FabricSettings;

@@ -2,26 +2,29 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
+import io.selvedge.authority.files.AuthorityFolders;
+import io.selvedge.authority.files.RegistrationsFolder;
+
 import io.selvedge.actors.authority.EntityCores;
 import io.selvedge.actors.behavior.Entities;
 import io.selvedge.actors.behavior.IntentReconciler;
-import io.selvedge.actors.intent.Declaration;
-import io.selvedge.actors.intent.Declared;
-import io.selvedge.actors.intent.ImmutableFields;
-import io.selvedge.actors.intent.IntentResult;
-import io.selvedge.actors.intent.IntentSource;
-import io.selvedge.actors.intent.LastGood;
-import io.selvedge.actors.intent.LastGood.KeptObject;
-import io.selvedge.actors.intent.ManifestError;
-import io.selvedge.actors.intent.ReservedCidrs;
+import io.selvedge.intent.Declaration;
+import io.selvedge.intent.Declared;
+import io.selvedge.intent.ImmutableFields;
+import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentSource;
+import io.selvedge.intent.LastGood;
+import io.selvedge.intent.LastGood.KeptObject;
+import io.selvedge.intent.ManifestError;
+import io.selvedge.intent.ReservedCidrs;
 import io.selvedge.kube.status.KubernetesStatus;
-import io.selvedge.kube.watch.ClusterVersionFile;
-import io.selvedge.kube.watch.KubernetesIntentSource;
-import io.selvedge.kube.watch.ObjectListener;
-import io.selvedge.manifests.EffectiveIntent;
-import io.selvedge.manifests.FolderIntentSource;
-import io.selvedge.manifests.FolderWatch;
-import io.selvedge.manifests.HostResolver;
+import io.selvedge.intent.kubernetes.ClusterVersionFile;
+import io.selvedge.intent.kubernetes.KubernetesIntentSource;
+import io.selvedge.intent.kubernetes.ObjectListener;
+import io.selvedge.intent.manifest.EffectiveIntent;
+import io.selvedge.intent.directory.FolderIntentSource;
+import io.selvedge.intent.directory.FolderWatch;
+import io.selvedge.intent.manifest.HostResolver;
 import io.selvedge.model.Intent;
 import io.selvedge.node.RecordLookup;
 import io.selvedge.replication.record.SignedRecord;

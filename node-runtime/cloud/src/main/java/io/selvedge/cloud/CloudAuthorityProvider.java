@@ -3,10 +3,9 @@
 package io.selvedge.cloud;
 
 import com.typesafe.config.Config;
-import io.selvedge.authority.AuthoritySettings;
+import io.selvedge.authority.files.AuthoritySettings;
 import io.selvedge.authority.CloudAuthority;
-import io.selvedge.authority.CloudCdsTraining;
-import io.selvedge.authority.RecordKeyFile;
+import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.bootstrap.CloudPeers;
 import io.selvedge.enrollment.AuthorityFolder;
 import io.selvedge.enrollment.Lifetime;

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.cloud;
 
-import io.selvedge.authority.AuthorityFolders;
-import io.selvedge.authority.RecordKeyFile;
+import io.selvedge.authority.files.AuthorityFolders;
+import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.enrollment.GrantIssuer;
 import io.selvedge.model.RecordKey;
 import io.selvedge.node.RecordLookup;

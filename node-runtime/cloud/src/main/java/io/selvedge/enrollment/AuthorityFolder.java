@@ -2,19 +2,19 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
-import io.selvedge.authority.AuthorityFolders;
-import io.selvedge.authority.AuthorityRebuilder;
-import io.selvedge.authority.OfflineRoot;
-import io.selvedge.authority.RecordKeyFile;
-import io.selvedge.authority.RegisteredNode;
-import io.selvedge.authority.RegistrationsFolder;
+import io.selvedge.authority.files.AuthorityFolders;
+import io.selvedge.authority.recovery.AuthorityRebuilder;
+import io.selvedge.authority.files.OfflineRoot;
+import io.selvedge.authority.files.RecordKeyFile;
+import io.selvedge.authority.files.RegisteredNode;
+import io.selvedge.authority.files.RegistrationsFolder;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.disk.SecretFolder;
 import io.selvedge.file.BoundedFile;
 import io.selvedge.file.SecretFile;
 import io.selvedge.join.NodeFolder;
-import io.selvedge.manifests.EffectiveIntent;
-import io.selvedge.manifests.HostResolver;
+import io.selvedge.intent.manifest.EffectiveIntent;
+import io.selvedge.intent.manifest.HostResolver;
 import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
-import io.selvedge.authority.AuthorityFolders;
+import io.selvedge.authority.files.AuthorityFolders;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.disk.SecretFolder;
 import io.selvedge.file.SecretFile;

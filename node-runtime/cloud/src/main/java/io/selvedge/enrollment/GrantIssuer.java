@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
-import io.selvedge.authority.AuthorityFolders;
+import io.selvedge.authority.files.AuthorityFolders;
 import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
 import java.util.List;

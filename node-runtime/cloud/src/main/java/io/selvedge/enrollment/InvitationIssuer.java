@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
-import io.selvedge.authority.RegistrationsFolder;
+import io.selvedge.authority.files.RegistrationsFolder;
 import io.selvedge.join.Invitation;
 import io.selvedge.join.JoinEndpoint;
 import io.selvedge.model.Bytes;

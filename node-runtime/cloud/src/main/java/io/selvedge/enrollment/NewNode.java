@@ -3,9 +3,9 @@
 package io.selvedge.enrollment;
 
 import io.selvedge.actors.allocation.NodeKeys;
-import io.selvedge.authority.AuthorityFolders;
+import io.selvedge.authority.files.AuthorityFolders;
 import io.selvedge.authority.Enrolment;
-import io.selvedge.authority.RegistrationsFolder;
+import io.selvedge.authority.files.RegistrationsFolder;
 import io.selvedge.join.NodeFolder;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordKey;

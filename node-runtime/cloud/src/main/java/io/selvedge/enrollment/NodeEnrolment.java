@@ -3,11 +3,11 @@
 package io.selvedge.enrollment;
 
 import io.selvedge.actors.allocation.NodeKeys;
-import io.selvedge.actors.intent.Declared;
-import io.selvedge.actors.intent.IntentResult;
-import io.selvedge.authority.RegistrationsFolder;
+import io.selvedge.intent.Declared;
+import io.selvedge.intent.IntentResult;
+import io.selvedge.authority.files.RegistrationsFolder;
 import io.selvedge.disk.SecretFolder;
-import io.selvedge.manifests.FolderIntent;
+import io.selvedge.intent.directory.FolderIntent;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.NodeGrant;

@@ -3,7 +3,7 @@
 package io.selvedge.enrollment;
 
 import io.selvedge.actors.allocation.NodeKeys;
-import io.selvedge.authority.RegistrationsFolder;
+import io.selvedge.authority.files.RegistrationsFolder;
 import io.selvedge.enrollment.ListedNode.Stage;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.NodeGrant;

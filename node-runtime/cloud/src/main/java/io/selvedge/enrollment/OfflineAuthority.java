@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
-import io.selvedge.actors.intent.ManifestError;
+import io.selvedge.intent.ManifestError;
 import io.selvedge.actors.persistence.JournalException;
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.authority.AuthorityFolders;
+import io.selvedge.authority.files.AuthorityFolders;
 import io.selvedge.authority.Enrolment;
 import io.selvedge.authority.Enrolment.Result;
 import io.selvedge.model.Cidr;

@@ -4,7 +4,7 @@ package io.selvedge.enrollment;
 
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.authority.Enrolment;
-import io.selvedge.authority.RegistrationsFolder;
+import io.selvedge.authority.files.RegistrationsFolder;
 import io.selvedge.join.JoinAnswer;
 import io.selvedge.join.JoinRefused;
 import io.selvedge.join.JoinRequest;

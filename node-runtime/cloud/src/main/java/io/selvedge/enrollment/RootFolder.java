@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
-import io.selvedge.authority.RecordKeyFile;
+import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.disk.SecretFolder;
 import io.selvedge.pki.RecordKeys;
 import io.selvedge.replication.record.RecordSigner;

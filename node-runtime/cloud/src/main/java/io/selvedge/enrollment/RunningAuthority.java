@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
-import io.selvedge.authority.AuthorityFolders;
+import io.selvedge.authority.files.AuthorityFolders;
 import io.selvedge.node.store.RecordFile;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;

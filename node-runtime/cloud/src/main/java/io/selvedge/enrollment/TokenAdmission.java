@@ -4,7 +4,7 @@ package io.selvedge.enrollment;
 
 import io.selvedge.join.JoinRefused;
 import io.selvedge.join.JoinRequest;
-import io.selvedge.manifests.NodeManifest;
+import io.selvedge.intent.manifest.NodeManifest;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Role;
 import java.io.IOException;

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
-import io.selvedge.authority.AuthorityFolders;
-import io.selvedge.kube.watch.ApiAccess;
+import io.selvedge.authority.files.AuthorityFolders;
+import io.selvedge.kube.client.ApiAccess;
 import io.selvedge.node.settings.NodeSettings;
 import org.jspecify.annotations.Nullable;
 

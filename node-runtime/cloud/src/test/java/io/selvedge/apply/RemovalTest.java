@@ -6,7 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.selvedge.manifests.FolderSnapshot;
+import io.selvedge.intent.directory.FolderSnapshot;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;

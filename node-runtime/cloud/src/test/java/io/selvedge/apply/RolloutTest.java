@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.JsonView;
-import io.selvedge.manifests.IntentHash;
+import io.selvedge.intent.manifest.IntentHash;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

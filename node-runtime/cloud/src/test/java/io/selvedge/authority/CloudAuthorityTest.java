@@ -2,6 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
+import io.selvedge.authority.files.AuthorityFolders;
+import io.selvedge.authority.files.RegistrationsFolder;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;

@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
+import io.selvedge.authority.files.AuthorityFolders;
+
 import akka.actor.ActorSystem;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;

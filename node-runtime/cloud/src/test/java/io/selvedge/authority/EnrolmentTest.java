@@ -2,6 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
+import io.selvedge.authority.files.AuthorityFolders;
+import io.selvedge.authority.files.RecordKeyFile;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

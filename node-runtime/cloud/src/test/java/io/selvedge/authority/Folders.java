@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
+import io.selvedge.authority.files.AuthorityFolders;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -8,7 +8,7 @@ import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.MemoryAuthority;
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.actors.behavior.MemoryEntities;
-import io.selvedge.authority.OfflineRoot;
+import io.selvedge.authority.files.OfflineRoot;
 import io.selvedge.dryrun.Forecast.PairChange;
 import io.selvedge.dryrun.Forecast.ResourceChange;
 import io.selvedge.dryrun.Forecast.TunnelChange;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.authority.RegistrationsFolder;
+import io.selvedge.authority.files.RegistrationsFolder;
 import io.selvedge.model.RecordKey;
 import io.selvedge.node.settings.Identity;
 import java.io.IOException;

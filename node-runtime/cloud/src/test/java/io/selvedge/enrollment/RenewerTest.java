@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.manifests.IntentTexts;
+import io.selvedge.intent.manifest.IntentTexts;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.IpAddress;

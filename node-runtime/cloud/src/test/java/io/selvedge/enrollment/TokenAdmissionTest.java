@@ -5,11 +5,11 @@ package io.selvedge.enrollment;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.selvedge.actors.intent.IntentResult;
+import io.selvedge.intent.IntentResult;
 import io.selvedge.join.JoinRefused;
 import io.selvedge.join.JoinRequest;
-import io.selvedge.manifests.FolderIntent;
-import io.selvedge.manifests.IntentTexts;
+import io.selvedge.intent.directory.FolderIntent;
+import io.selvedge.intent.manifest.IntentTexts;
 import io.selvedge.model.Bytes;
 import io.selvedge.pki.RecordKeys;
 import java.io.IOException;

@@ -3,7 +3,7 @@
 package io.selvedge.kube.model;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.selvedge.manifests.NodeManifest;
+import io.selvedge.intent.manifest.NodeManifest;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork.Cni;
 import java.util.ArrayList;

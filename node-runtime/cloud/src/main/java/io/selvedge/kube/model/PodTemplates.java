@@ -4,10 +4,10 @@ package io.selvedge.kube.model;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.selvedge.actors.intent.IntentAssembly;
+import io.selvedge.intent.IntentAssembly;
 import io.selvedge.kube.model.ClusterFacts.NodeFacts;
 import io.selvedge.kube.model.ClusterFacts.Workloads;
-import io.selvedge.manifests.NodeManifest;
+import io.selvedge.intent.manifest.NodeManifest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Collection;

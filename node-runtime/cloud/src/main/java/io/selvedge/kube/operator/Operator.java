@@ -10,7 +10,7 @@ import io.selvedge.kube.model.LiveObjects;
 import io.selvedge.kube.model.OperatorPlan;
 import io.selvedge.kube.resource.ResourceLoop;
 import io.selvedge.kube.status.NodePollResult;
-import io.selvedge.kube.watch.ApiAccess;
+import io.selvedge.kube.client.ApiAccess;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.NodeGrant;
 import java.io.IOException;

@@ -7,7 +7,7 @@ import io.selvedge.kube.model.ApiWrite;
 import io.selvedge.kube.model.ClusterFacts;
 import io.selvedge.kube.model.LiveObjects;
 import io.selvedge.kube.model.OperatorPlan;
-import io.selvedge.kube.watch.ApiAccess;
+import io.selvedge.kube.client.ApiAccess;
 import io.selvedge.model.Backoff;
 import java.io.IOException;
 import java.time.Duration;

@@ -3,8 +3,8 @@
 package io.selvedge.kube.setup;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.selvedge.kube.watch.IntentKind;
-import io.selvedge.manifests.NodeManifest;
+import io.selvedge.intent.kubernetes.IntentKind;
+import io.selvedge.intent.manifest.NodeManifest;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -4,14 +4,14 @@ package io.selvedge.kube.setup;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.authority.AuthorityFolders;
+import io.selvedge.authority.files.AuthorityFolders;
 import io.selvedge.authority.LocalRoutes;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.disk.SecretFolder;
 import io.selvedge.enrollment.AuthorityFolder;
 import io.selvedge.enrollment.NodeEnrolment;
 import io.selvedge.enrollment.OfflineAuthority;
-import io.selvedge.kube.watch.IntentKind;
+import io.selvedge.intent.kubernetes.IntentKind;
 import io.selvedge.node.Installation;
 import java.io.IOException;
 import java.nio.file.Files;

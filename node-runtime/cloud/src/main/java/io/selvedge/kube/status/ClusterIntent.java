@@ -2,14 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.status;
 
-import io.selvedge.actors.intent.Declaration;
-import io.selvedge.actors.intent.Declaration.OfEndpoints;
-import io.selvedge.actors.intent.Declaration.OfService;
-import io.selvedge.actors.intent.Declared;
-import io.selvedge.actors.intent.Declared.Rejection;
-import io.selvedge.actors.intent.IntentResult;
-import io.selvedge.actors.intent.ManifestError;
-import io.selvedge.kube.watch.IntentKind;
+import io.selvedge.intent.Declaration;
+import io.selvedge.intent.Declaration.OfEndpoints;
+import io.selvedge.intent.Declaration.OfService;
+import io.selvedge.intent.Declared;
+import io.selvedge.intent.Declared.Rejection;
+import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.ManifestError;
+import io.selvedge.intent.kubernetes.IntentKind;
 import io.selvedge.model.Intent;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -4,11 +4,11 @@ package io.selvedge.kube.status;
 
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.client.KubernetesClientException;
-import io.selvedge.actors.intent.Declared;
-import io.selvedge.actors.intent.IntentResult;
-import io.selvedge.kube.watch.ApiAccess;
-import io.selvedge.kube.watch.IntentKind;
-import io.selvedge.kube.watch.ObjectListener;
+import io.selvedge.intent.Declared;
+import io.selvedge.intent.IntentResult;
+import io.selvedge.kube.client.ApiAccess;
+import io.selvedge.intent.kubernetes.IntentKind;
+import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.model.Backoff;
 import io.selvedge.node.status.SteadyClock;
 import java.io.IOException;

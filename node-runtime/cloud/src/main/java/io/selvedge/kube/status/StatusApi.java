@@ -10,7 +10,7 @@ import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.selvedge.kube.status.StatusCondition.Truth;
-import io.selvedge.kube.watch.ApiAccess;
+import io.selvedge.kube.client.ApiAccess;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;

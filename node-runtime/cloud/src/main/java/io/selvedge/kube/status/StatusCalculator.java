@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.status;
 
-import io.selvedge.actors.intent.ManifestError;
+import io.selvedge.intent.ManifestError;
 import io.selvedge.kube.status.NodePollResult.Told;
 import io.selvedge.kube.status.StatusCondition.Truth;
 import io.selvedge.kube.status.StatusCondition.TunnelCount;

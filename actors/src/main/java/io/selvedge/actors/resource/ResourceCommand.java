@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.resource;
+
+import io.selvedge.actors.entity.EntityCommand;
+import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.actors.entity.IntentVersion;
+import io.selvedge.model.Payload;
+import io.selvedge.replication.record.SignedRecord;
+import java.util.List;
+
+/** What the entity of a named record is asked. */
+public sealed interface ResourceCommand extends EntityCommand {
+    /** It is wanted so. */
+    record Declare(IntentVersion mandate, Payload wanted) implements ResourceCommand {
+        @Override
+        public EntityKind kind() {
+            return NamedKind.of(wanted).entity();
+        }
+    }
+
+    /** It is wanted no more. */
+    record Remove(EntityKind kind, IntentVersion mandate) implements ResourceCommand {}
+
+    /** The fabric holds records of this entity. */
+    record Found(EntityKind kind, List<SignedRecord> records) implements ResourceCommand {
+        public Found {
+            records = List.copyOf(records);
+        }
+    }
+}

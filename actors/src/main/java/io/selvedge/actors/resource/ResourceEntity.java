@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.resource;
+
+import io.selvedge.actors.entity.CommandEnvelope;
+import io.selvedge.actors.entity.Decision;
+import io.selvedge.actors.entity.DecisionBuilder;
+import io.selvedge.actors.entity.Entity;
+import io.selvedge.actors.entity.EntityId;
+import io.selvedge.actors.entity.IntentVersion;
+import io.selvedge.actors.resource.ResourceState.Removed;
+import io.selvedge.actors.resource.ResourceState.Unknown;
+import io.selvedge.actors.resource.ResourceState.Wanted;
+import io.selvedge.actors.publication.Publication;
+import io.selvedge.actors.publication.PublicationState;
+import io.selvedge.actors.publication.Recovery;
+import io.selvedge.model.Payload;
+import io.selvedge.model.Subject;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.Signer;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A record that people name, from its declaration until it is removed: it is published as often as
+ * it changes, and once more, empty, when it goes.
+ */
+public final class ResourceEntity implements Entity<ResourceCommand, ResourceEvent, ResourceState> {
+    private final NamedKind kind;
+    private final String cluster;
+    private final String name;
+    private final Signer signer;
+
+    public ResourceEntity(NamedKind kind, String cluster, String name, Signer signer) {
+        this.kind = kind;
+        this.cluster = cluster;
+        this.name = name;
+        this.signer = signer;
+    }
+
+    @Override
+    public ResourceState empty() {
+        return new Unknown(PublicationState.EMPTY);
+    }
+
+    @Override
+    public Decision<ResourceEvent> decide(ResourceState state, ResourceCommand command) {
+        if (command.kind() != kind.entity()) {
+            throw new IllegalArgumentException(
+                    "told to the %s %s: %s".formatted(kind.entity(), name, command));
+        }
+        var step = new DecisionBuilder<ResourceEvent, ResourceState>(state, this::evolve);
+        switch (command) {
+            case ResourceCommand.Declare(var mandate, var wanted) -> {
+                if (isNew(state, mandate) && !isStanding(state, mandate, wanted)) {
+                    step.happen(new ResourceEvent.Declared(mandate, wanted));
+                }
+            }
+            case ResourceCommand.Remove(_, var mandate) -> {
+                if (isNew(state, mandate) && isToBeRemoved(state, mandate)) {
+                    step.happen(new ResourceEvent.Removed(mandate));
+                }
+            }
+            case ResourceCommand.Found(_, var records) ->
+                    Recovery.lacking(signer.key(), state.published(), records)
+                            .forEach(record -> step.happen(new ResourceEvent.Recovered(record)));
+        }
+        publish(step);
+        outstanding(step.state()).forEach(step::send);
+        return step.decision();
+    }
+
+    @Override
+    public ResourceState evolve(ResourceState state, ResourceEvent event) {
+        var published = state.published();
+        return switch (event) {
+            case ResourceEvent.Declared(var mandate, var wanted) ->
+                    new Wanted(mandate, wanted, published.inEpoch(mandate.epoch()));
+            case ResourceEvent.Removed(var mandate) ->
+                    new Removed(mandate, published.inEpoch(mandate.epoch()));
+            case ResourceEvent.Recovered(var record) -> state.with(published.recovered(record));
+            case ResourceEvent.Published(var record) -> state.with(published.with(record));
+        };
+    }
+
+    /** A loss, until the authority has another epoch for it. */
+    @Override
+    public List<CommandEnvelope> outstanding(ResourceState state) {
+        return Recovery.behind(cluster, new EntityId(kind.entity(), name), state.published())
+                .stream()
+                .toList();
+    }
+
+    @Override
+    public List<SignedRecord> standing(ResourceState state) {
+        return List.copyOf(state.published().all());
+    }
+
+    @Override
+    public Optional<SignedRecord> published(ResourceEvent event) {
+        return event instanceof ResourceEvent.Published(var record)
+                ? Optional.of(record)
+                : Optional.empty();
+    }
+
+    private static boolean isNew(ResourceState state, IntentVersion mandate) {
+        return state.published().heeds(mandate) && !mandate.isBefore(state.mandate());
+    }
+
+    private static boolean isStanding(ResourceState state, IntentVersion mandate, Payload wanted) {
+        return state instanceof Wanted(var since, var is, _)
+                && is.equals(wanted)
+                && since.epoch() == mandate.epoch();
+    }
+
+    /** One that never was needs no removal, but one that was found does. */
+    private static boolean isToBeRemoved(ResourceState state, IntentVersion mandate) {
+        return switch (state) {
+            case Unknown(var published) -> !published.records().isEmpty();
+            case Wanted _ -> true;
+            case Removed removed -> removed.mandate().epoch() < mandate.epoch();
+        };
+    }
+
+    private void publish(DecisionBuilder<ResourceEvent, ResourceState> step) {
+        var published = step.state().published();
+        var scope = kind.own(name);
+        var edition = new Publication(published, signer, cluster, scope);
+        var subject = new Subject(cluster, scope.toString());
+        switch (step.state()) {
+            case Unknown _ -> {
+                return;
+            }
+            case Wanted wanted -> edition.publish(kind.scope(name), subject, wanted.wanted());
+            case Removed _ -> {
+                var last = kind.emptied(published.payload(kind.type(), subject));
+                if (last != null) {
+                    edition.bury(kind.scope(name), subject, last);
+                }
+            }
+        }
+        edition.records().forEach(record -> step.happen(new ResourceEvent.Published(record)));
+        edition.problems().forEach(step::warn);
+    }
+}

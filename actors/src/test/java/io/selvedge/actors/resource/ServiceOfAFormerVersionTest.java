@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.resource;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.actors.authority.CheapSigner;
+import io.selvedge.actors.authority.Wishes;
+import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.actors.entity.IntentVersion;
+import io.selvedge.actors.publication.Publication;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload;
+import io.selvedge.model.Scope;
+import io.selvedge.model.ServiceParts;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.replication.record.Signer;
+import java.util.List;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+
+/** Journals have services that were published in a scope of their own, which no edge keeps. */
+class ServiceOfAFormerVersionTest {
+    private static final String TILL = "shop/till";
+    private static final IntentVersion MANDATE = new IntentVersion(1, 1);
+    private static final ServiceSpec SPEC =
+            ServiceSpec.gone("shop", "till")
+                    .reachedBy(List.of(IpAddress.parse("10.96.0.5")), new TreeSet<>());
+
+    private final Signer signer = new CheapSigner(Wishes.keys(99, 0).recordKey());
+    private final ResourceEntity entity = new ResourceEntity(NamedKind.SERVICE, "beijing", TILL, signer);
+
+    @Test
+    void itMovesToItsShelfOnceAndStaysThereWhenItIsGone() {
+        var state = entity.evolve(entity.empty(), new ResourceEvent.Declared(MANDATE, SPEC));
+        var former =
+                new Publication(state.published(), signer, "beijing", NamedKind.SERVICE.own(TILL));
+        former.publish(ServiceParts.subject("beijing", TILL), SPEC);
+        for (var record : former.records()) {
+            state = entity.evolve(state, new ResourceEvent.Published(record));
+        }
+        assertThat(shelved(state)).isEmpty();
+
+        state = after(state, new ResourceCommand.Declare(MANDATE, SPEC));
+        assertThat(shelved(state)).containsExactly(SPEC);
+        assertThat(entity.decide(state, new ResourceCommand.Declare(MANDATE, SPEC)).events())
+                .isEmpty();
+
+        state = after(state, new ResourceCommand.Remove(EntityKind.SERVICE, new IntentVersion(1, 2)));
+        assertThat(shelved(state)).containsExactly(ServiceSpec.gone("shop", "till"));
+    }
+
+    private ResourceState after(ResourceState state, ResourceCommand command) {
+        var next = state;
+        for (var event : entity.decide(state, command).events()) {
+            next = entity.evolve(next, event);
+        }
+        return next;
+    }
+
+    private List<Payload> shelved(ResourceState state) {
+        return entity.standing(state).stream()
+                .filter(record -> record.scope().equals(Scope.OfService.of(TILL)))
+                .map(record -> record.statement().orElseThrow().payload())
+                .toList();
+    }
+}

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.authority.files;
+
+import static io.selvedge.node.settings.NodeSettings.required;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigException;
+import io.selvedge.actors.persistence.JournalSettings;
+import io.selvedge.authority.files.AuthorityFolders.ClusterSource;
+import io.selvedge.kube.client.ApiAccess;
+import io.selvedge.intent.kubernetes.IntentKind;
+import io.selvedge.node.settings.NodeSettings;
+import java.nio.file.Path;
+import java.util.EnumSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The settings that only cloud nodes read, documented in {@code reference.conf} with the others.
+ *
+ * @param journal where the authority's journal lies
+ * @param key the file of the authority's record key
+ * @param folders null on nodes that read no manifests
+ */
+public record AuthoritySettings(
+        JournalSettings journal, Path key, @Nullable AuthorityFolders folders) {
+    private static final String IN_CLUSTER = "in-cluster";
+
+    /** Reads them; an {@link IllegalArgumentException} names the setting and what is wrong. */
+    public static AuthoritySettings of(NodeSettings node) {
+        var config = node.all();
+        try {
+            var folders = config.hasPath("intent") ? folders(config) : null;
+            var journal =
+                    JournalSettings.parse(
+                            required(config, "authority.journal"),
+                            config.getString("authority.password-file"),
+                            node.dataDir());
+            return new AuthoritySettings(journal, key(node, folders), folders);
+        } catch (ConfigException wrong) {
+            throw new IllegalArgumentException("selvedge.node: " + wrong.getMessage(), wrong);
+        }
+    }
+
+    private static AuthorityFolders folders(Config config) {
+        var registrations = Path.of(required(config, "intent.registrations"));
+        var state = Path.of(required(config, "intent.state"));
+        var cluster = config.hasPath("intent.kubernetes") ? cluster(config) : null;
+        if (cluster != null && config.hasPath("intent.folder")) {
+            throw new IllegalArgumentException(
+                    "selvedge.node.intent has a folder and kubernetes: keep one of the two");
+        }
+        return new AuthorityFolders(
+                cluster == null ? Path.of(required(config, "intent.folder")) : state,
+                registrations,
+                state,
+                cluster);
+    }
+
+    private static ClusterSource cluster(Config config) {
+        var access = required(config, "intent.kubernetes");
+        double limit = config.getDouble("authority.removal-limit");
+        if (!(limit >= 0 && limit <= 1)) {
+            throw new IllegalArgumentException(
+                    "selvedge.node.authority.removal-limit is %s: write a part, from 0 to 1"
+                            .formatted(limit));
+        }
+        return new ClusterSource(
+                new ApiAccess(access.equals(IN_CLUSTER) ? null : Path.of(access)),
+                config.getBoolean("authority.services")
+                        ? EnumSet.allOf(IntentKind.class)
+                        : IntentKind.withoutServices(),
+                limit);
+    }
+
+    private static Path key(NodeSettings node, @Nullable AuthorityFolders folders) {
+        var key = node.all().getString("authority.key");
+        if (!key.isBlank()) {
+            return Path.of(key);
+        }
+        return folders == null
+                ? node.enrolment().resolve(AuthorityFolders.KEY_FILE)
+                : folders.key();
+    }
+}

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cloud;
+
+import io.selvedge.authority.CloudAuthority;
+import io.selvedge.authority.files.AuthorityFolders;
+import io.selvedge.authority.files.RegisteredNode;
+import io.selvedge.authority.files.RegistrationsFolder;
+
+import io.selvedge.actors.allocation.NodeKeys;
+import io.selvedge.actors.persistence.JournalSettings;
+import io.selvedge.disk.AtomicFile;
+import io.selvedge.membership.ClusterSettings;
+import io.selvedge.model.RecordType;
+import io.selvedge.node.NodeAuthority;
+import io.selvedge.pki.IkeKeys;
+import io.selvedge.pki.RecordKeys;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * An authority with a fabric of one node, which nobody obeys: it shows a build which classes cloud
+ * nodes load.
+ */
+public final class CloudCdsTraining {
+    private static final String NAME = "train";
+    private static final String MANIFESTS =
+            """
+            apiVersion: selvedge.io/v1alpha1
+            kind: Fabric
+            metadata: { name: train }
+            spec:
+              clusterCIDRs: [10.244.0.0/16]
+              serviceCIDRs: [10.96.0.0/16]
+              connectors: [{ node: train, publicAddresses: [192.0.2.1] }]
+            ---
+            apiVersion: v1
+            kind: Node
+            metadata: { name: train, labels: { node-role.kubernetes.io/connector: "" } }
+            spec: { podCIDRs: [10.244.0.0/24] }
+            """;
+
+    private CloudCdsTraining() {}
+
+    public static NodeAuthority open(Path folder, ClusterSettings place, Runnable granted)
+            throws IOException {
+        var folders = fill(folder);
+        var api =
+                new CloudAuthority.Api(
+                        place.fabricAddress(),
+                        0,
+                        place.stores(),
+                        _ -> false,
+                        Map::of,
+                        _ -> null,
+                        (_, _) -> {});
+        return CloudAuthority.open(
+                new CloudAuthority.Parts(
+                        NAME,
+                        NAME,
+                        folders.key(),
+                        JournalSettings.parse("h2", "", folder),
+                        api,
+                        folders),
+                _ -> CompletableFuture.completedFuture(List.of()),
+                records -> {
+                    if (records.stream()
+                            .anyMatch(each -> each.slot().type().equals(RecordType.NODE_GRANT))) {
+                        granted.run();
+                    }
+                });
+    }
+
+    private static AuthorityFolders fill(Path folder) throws IOException {
+        var random = new SecureRandom();
+        var folders =
+                new AuthorityFolders(
+                        Files.createDirectories(folder.resolve("intent")),
+                        Files.createDirectories(folder.resolve("registrations")),
+                        folder);
+        Files.writeString(folders.intent().resolve("all.yaml"), MANIFESTS);
+        AtomicFile.writeSecret(folders.key(), RecordKeys.generate(random).toPem());
+        var keys =
+                new NodeKeys(
+                        RecordKeys.generate(random).recordKey(), IkeKeys.generate(random).ikeKey());
+        new RegistrationsFolder(folders.registrations())
+                .put(NAME, new RegisteredNode(keys, new TreeSet<>()));
+        return folders;
+    }
+}

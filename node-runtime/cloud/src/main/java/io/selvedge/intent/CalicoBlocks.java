@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent;
+
+import io.selvedge.intent.Declaration.OfBlock;
+import io.selvedge.intent.Declaration.OfFabric;
+import io.selvedge.intent.Declaration.OfNode;
+import io.selvedge.intent.Declaration.OfPool;
+import io.selvedge.intent.OverlapIndex.Claim;
+import io.selvedge.model.Cidr;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/**
+ * Where Calico has the pods of cloud nodes. Its blocks are facts and no wishes, so none is refused;
+ * they come and go without anybody's word, so none ends a node.
+ */
+final class CalicoBlocks {
+    private final EffectiveObjects objects;
+    private final List<OfBlock> blocks;
+    private final Map<String, List<OfBlock>> byNode;
+    private final boolean isThere;
+
+    CalicoBlocks(EffectiveObjects objects) {
+        this.objects = objects;
+        this.blocks = objects.all(OfBlock.class);
+        this.byNode = blocks.stream().collect(Collectors.groupingBy(OfBlock::node));
+        this.isThere = !blocks.isEmpty() || !objects.all(OfPool.class).isEmpty();
+    }
+
+    /** Whether there is any Calico, which gives a node its first block with its first pod. */
+    boolean isThere() {
+        return isThere;
+    }
+
+    SortedSet<Cidr> of(OfNode node) {
+        var cidrs = new TreeSet<Cidr>();
+        if (!node.isEdge()) {
+            byNode.getOrDefault(node.node().name(), List.of())
+                    .forEach(block -> cidrs.add(block.cidr().value()));
+        }
+        return cidrs;
+    }
+
+    /** Refuses an edge that comes where a block was before. */
+    void checkEdges(OverlapIndex nodes) {
+        for (var block : blocks) {
+            var own = new Claim(block, block.cidr());
+            var other = nodes.overlapping(block.cidr().value());
+            if (other != null
+                    && other.owner() instanceof OfNode node
+                    && node.isEdge()
+                    && objects.stands(node)) {
+                if (objects.isAsBefore(block) && !objects.isAsBefore(node)) {
+                    objects.refuse(node, ConflictErrors.overlap(other, own));
+                } else {
+                    objects.say(ConflictErrors.overlap(own, other));
+                }
+            }
+        }
+    }
+
+    /** Those that lie where edges are given theirs, as of an IPPool that was disabled late. */
+    void sayMisfits(OfFabric fabric) {
+        for (var pool : fabric.podPools()) {
+            var other = new Claim(fabric, new Located<>(pool.value().cidr(), pool.place()));
+            blocks.stream()
+                    .filter(block -> block.cidr().value().overlaps(pool.value().cidr()))
+                    .forEach(block ->
+                            objects.say(
+                                    ConflictErrors.overlap(new Claim(block, block.cidr()), other)));
+        }
+    }
+}

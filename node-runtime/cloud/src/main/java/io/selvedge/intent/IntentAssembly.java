@@ -1,0 +1,366 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent;
+
+import io.selvedge.intent.Declaration.Connector;
+import io.selvedge.intent.Declaration.OfCommunity;
+import io.selvedge.intent.Declaration.OfEndpoints;
+import io.selvedge.intent.Declaration.OfFabric;
+import io.selvedge.intent.Declaration.OfNode;
+import io.selvedge.intent.Declaration.OfService;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.Intent;
+import io.selvedge.model.Intent.CommunityIntent;
+import io.selvedge.model.Intent.FabricIntent;
+import io.selvedge.model.Intent.NodeIntent;
+import io.selvedge.model.Intent.ServiceIntent;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Memo;
+import io.selvedge.model.Role;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Joins what a source declares into an intent. An object that is wrong is refused alone, and what
+ * it last was stands in for it; of two that do not fit together, the one that changed is refused.
+ * Pure.
+ *
+ * <p>Each round holds all against each other and refuses some, until a round refuses none: that
+ * ends, as an object falls from what it is to what it was, and then out.
+ */
+public final class IntentAssembly {
+    /** The label of a Kubernetes Node that makes it a connector. */
+    public static final String CONNECTOR_LABEL = "node-role.kubernetes.io/connector";
+
+    /** FabEdge's name for a cluster's connectors among the members of a Community. */
+    private static final String ANY_CONNECTOR = "connector";
+
+    private final EffectiveObjects objects;
+    private final LastGood last;
+    private final Memory memory;
+
+    /**
+     * Spares one who assembles again and again the services that are as they were. Owned by one
+     * thread.
+     */
+    public static final class Memory {
+        private final Memo<ServicePods.Sources, ServiceIntent> services = new Memo<>();
+    }
+
+    private IntentAssembly(EffectiveObjects objects, LastGood last, Memory memory) {
+        this.memory = memory;
+        this.objects = objects;
+        this.last = last;
+    }
+
+    /**
+     * Assembles what a source declares: {@link IntentResult.Loaded}, or {@link
+     * IntentResult.Refused} when there is no Fabric that can stand.
+     *
+     * @param source how errors name it when no single place is to blame
+     * @param last with the addresses that host names have now
+     */
+    public static IntentResult assemble(String source, Declared.Whole read, LastGood last) {
+        return assemble(source, read, last, new Memory());
+    }
+
+    /** The same, whatever is remembered. */
+    public static IntentResult assemble(
+            String source, Declared.Whole read, LastGood last, Memory memory) {
+        var objects = new EffectiveObjects(source, read, last);
+        var assembly = new IntentAssembly(objects, last, memory);
+        OfFabric fabric = null;
+        int before;
+        do {
+            before = objects.refusals();
+            if (!(objects.get(EffectiveObjects.FABRIC) instanceof OfFabric standing)) {
+                break;
+            }
+            fabric = standing;
+            assembly.check(fabric);
+        } while (objects.refusals() > before);
+        return fabric == null
+                ? new IntentResult.Refused(objects.errors())
+                : assembly.reading(fabric, read);
+    }
+
+    private void check(OfFabric fabric) {
+        var ranges = new RangeCheck(objects, fabric);
+        new FabricCidrCheck(fabric).faults().forEach(error -> objects.refuse(fabric, error));
+        if (objects.stands(fabric)) {
+            ranges.checkOthers();
+        }
+        if (!isBack(fabric)) {
+            ranges.checkPods();
+        }
+        if (!isBack(fabric)) {
+            checkUids();
+            checkAddresses();
+            fabric.connectors().forEach(connector -> checkConnector(fabric, connector));
+        }
+    }
+
+    /** Whether the Fabric was refused, and is again what it last was. */
+    private boolean isBack(OfFabric fabric) {
+        return objects.canFallBack(fabric) && !objects.stands(fabric);
+    }
+
+    private void checkUids() {
+        var byUid = new HashMap<String, OfNode>();
+        for (var node : objects.all(OfNode.class)) {
+            String uid = node.node().uid();
+            var before = uid.isEmpty() ? null : byUid.putIfAbsent(uid, node);
+            if (before != null && objects.stands(before)) {
+                objects.refuse(node, ConflictErrors.sameUid(node, before));
+            }
+        }
+    }
+
+    private void checkAddresses() {
+        var byAddress = new HashMap<IpAddress, OfService>();
+        var byNodePort = new HashMap<String, OfService>();
+        for (var service : objects.all(OfService.class)) {
+            for (var address : service.clusterIps()) {
+                var before = byAddress.putIfAbsent(address.value(), service);
+                if (before != null && objects.stands(before)) {
+                    objects.refuse(service, ConflictErrors.sameAddress(address, before));
+                }
+            }
+            for (var port : service.spec().ports()) {
+                var before =
+                        port.nodePort() == 0
+                                ? null
+                                : byNodePort.putIfAbsent(
+                                        port.protocol() + port.nodePort(), service);
+                if (before != null && objects.stands(before)) {
+                    objects.refuse(
+                            service,
+                            service.place()
+                                    .error(
+                                            "nodePort %d is that of %s, at %s"
+                                                    .formatted(
+                                                            port.nodePort(),
+                                                            before.title(),
+                                                            before.place().brief()),
+                                            "give it another"));
+                }
+            }
+        }
+    }
+
+    /** Refuses what changed so that the connector is none any more; what is new counts less. */
+    private void checkConnector(OfFabric fabric, Connector connector) {
+        var error = fault(connector);
+        if (error == null) {
+            return;
+        }
+        var key = Declaration.key("Node", connector.node().value());
+        var now = objects.get(key);
+        if (objects.canFallBack(fabric)) {
+            objects.refuse(fabric, error);
+        } else if (now == null) {
+            objects.bringBack(key, ConflictErrors.connectorGone(connector.node()));
+        } else if (!isConnector(now) && objects.canFallBack(now)) {
+            objects.refuse(now, error);
+        }
+    }
+
+    /** Why a connector cannot be used; null when it can. */
+    private @Nullable ManifestError fault(Connector connector) {
+        var name = connector.node();
+        var node = node(name.value());
+        if (node == null) {
+            return name.place()
+                    .error(
+                            "no Node is named " + name.value(),
+                            "add its manifest or correct the name");
+        }
+        if (!isConnector(node)) {
+            return name.place()
+                    .error(
+                            "Node %s, at %s, is not a connector"
+                                    .formatted(name.value(), node.place().brief()),
+                            "give it the label " + CONNECTOR_LABEL);
+        }
+        return addresses(connector.publicAddresses(), connector.publicHosts()).isEmpty()
+                ? ConflictErrors.unresolved(connector.publicHosts().getFirst())
+                : null;
+    }
+
+    private static boolean isConnector(Declaration declaration) {
+        return declaration instanceof OfNode node && node.node().roles().contains(Role.CONNECTOR);
+    }
+
+    private void sayUnresolved(List<Located<String>> hosts) {
+        hosts.stream()
+                .filter(host -> !last.hosts().containsKey(host.value()))
+                .forEach(host -> objects.say(ConflictErrors.unresolved(host)));
+    }
+
+    private @Nullable OfNode node(String name) {
+        return objects.get(Declaration.key("Node", name)) instanceof OfNode node ? node : null;
+    }
+
+    private List<IpAddress> addresses(List<IpAddress> written, List<Located<String>> hosts) {
+        var all = new LinkedHashSet<>(written);
+        hosts.forEach(host -> all.addAll(last.hosts().getOrDefault(host.value(), List.of())));
+        return List.copyOf(all);
+    }
+
+    /** What counts by now; the references to what does not are left out, and said. */
+    private IntentResult reading(OfFabric fabric, Declared.Whole read) {
+        var connectors = new TreeMap<String, List<IpAddress>>();
+        for (var connector : fabric.connectors()) {
+            var name = connector.node().value();
+            var error = fault(connector);
+            sayUnresolved(connector.publicHosts());
+            if (error == null) {
+                connectors.put(
+                        name, addresses(connector.publicAddresses(), connector.publicHosts()));
+            } else {
+                objects.sayUnlessKnown(Declaration.key("Node", name), error);
+            }
+        }
+        var calico = new CalicoBlocks(objects);
+        calico.sayMisfits(fabric);
+        var cloud = new CloudAssembly(objects, fabric, read);
+        var nodes = new TreeMap<String, NodeIntent>();
+        for (var node : objects.all(OfNode.class)) {
+            nodes.put(
+                    node.node().name(),
+                    intent(
+                            node,
+                            cloud,
+                            fabric.cni() == Cni.CALICO ? new TreeSet<>() : calico.of(node),
+                            publicPort(fabric, node.node())));
+        }
+        var communities = new TreeMap<String, CommunityIntent>();
+        for (var community : objects.all(OfCommunity.class)) {
+            var members = members(fabric.cluster(), community, connectors.keySet());
+            communities.put(community.name(), new CommunityIntent(community.name(), members));
+        }
+        var services = services(fabric);
+        if (connectors.isEmpty() || objects.get(EffectiveObjects.FABRIC) == null) {
+            return new IntentResult.Refused(objects.errors());
+        }
+        return new IntentResult.Loaded(
+                new Intent(
+                        new FabricIntent(
+                                fabric.cluster(),
+                                values(fabric.clusterCidrs()),
+                                values(fabric.serviceCidrs()),
+                                connectors,
+                                values(fabric.podPools()),
+                                fabric.fabricCidr() == null ? null : fabric.fabricCidr().value(),
+                                cloud.network(),
+                                fabric.ports()),
+                        nodes,
+                        communities,
+                        services),
+                objects.errors(),
+                objects.good());
+    }
+
+    /**
+     * Those that can be reached: by an address in the Fabric's prefixes, or by their name alone.
+     */
+    private SortedMap<String, ServiceIntent> services(OfFabric fabric) {
+        var room = new FabricCidrCheck(fabric);
+        var pods =
+                new ServicePods(
+                        objects.all(OfEndpoints.class),
+                        name ->
+                                Optional.ofNullable(node(name))
+                                        .map(node -> node.node().zone())
+                                        .orElse(""),
+                        memory.services);
+        var services = new TreeMap<String, ServiceIntent>();
+        var outside = new ArrayList<OfService>();
+        for (var service : objects.all(OfService.class)) {
+            var inside = service.spec().clusterIps().stream().filter(room::reaches).toList();
+            if (inside.size() < service.clusterIps().size()) {
+                outside.add(service);
+            }
+            var intent = pods.intent(service, inside);
+            boolean isHeadless = service.clusterIps().isEmpty();
+            if (isHeadless || !inside.isEmpty()) {
+                services.put(service.spec().id(), intent);
+            }
+        }
+        if (!outside.isEmpty()) {
+            objects.say(ConflictErrors.outOfReach(room, outside));
+        }
+        memory.services.retain(services.keySet());
+        return services;
+    }
+
+    /** A connector is reached as the Fabric says, whatever its Node does. */
+    private static int publicPort(OfFabric fabric, NodeIntent node) {
+        return fabric.connectors().stream()
+                .filter(connector -> connector.node().value().equals(node.name()))
+                .mapToInt(Connector::publicPort)
+                .findFirst()
+                .orElse(node.publicPort());
+    }
+
+    private NodeIntent intent(
+            OfNode declared, CloudAssembly cloud, SortedSet<Cidr> blocks, int publicPort) {
+        sayUnresolved(declared.publicHosts());
+        var node = declared.node();
+        return new NodeIntent(
+                node.name(),
+                node.uid(),
+                cloud.roles(declared),
+                node.site(),
+                node.zone(),
+                node.region(),
+                cloud.podCidrs(declared),
+                addresses(node.publicAddresses(), declared.publicHosts()),
+                blocks,
+                cloud.access(declared),
+                publicPort);
+    }
+
+    private SortedSet<String> members(
+            String cluster, OfCommunity community, Collection<String> connectors) {
+        var known = new TreeSet<String>();
+        for (var member : community.members()) {
+            int dot = member.value().indexOf('.');
+            String of = member.value().substring(0, dot);
+            String node = member.value().substring(dot + 1);
+            if (!of.equals(cluster)) {
+                boolean isKnown = objects.get(Declaration.key("Cluster", of)) != null;
+                objects.say(ConflictErrors.elsewhere(member, of, isKnown, cluster));
+            } else if (node(node) != null) {
+                known.add(member.value());
+            } else if (node.equals(ANY_CONNECTOR)) {
+                connectors.forEach(connector -> known.add(cluster + "." + connector));
+            } else {
+                objects.sayUnlessKnown(
+                        Declaration.key("Node", node),
+                        member.place()
+                                .error(
+                                        "no Node is named " + node,
+                                        "add its manifest or take %s out"
+                                                .formatted(member.value())));
+            }
+        }
+        return known;
+    }
+
+    private static <T> SortedSet<T> values(Collection<Located<T>> located) {
+        var values = new TreeSet<T>();
+        located.forEach(each -> values.add(each.value()));
+        return values;
+    }
+}

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent;
+
+import io.selvedge.intent.Declaration.OfCluster;
+import io.selvedge.intent.Declaration.OfFabric;
+import io.selvedge.intent.Declaration.OfNode;
+import io.selvedge.intent.Declaration.OfPool;
+import io.selvedge.intent.Declaration.OfServiceCidr;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.Intent.PodPool;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Refuses what would have two give out the same addresses. */
+final class RangeCheck {
+    private final EffectiveObjects objects;
+    private final OfFabric fabric;
+
+    RangeCheck(EffectiveObjects objects, OfFabric fabric) {
+        this.objects = objects;
+        this.fabric = fabric;
+    }
+
+    /** Holds the Fabric's prefixes against those of other clusters, of services, and of Calico. */
+    void checkOthers() {
+        var own = new OverlapIndex(objects);
+        fabric.clusterCidrs().forEach(cidr -> own.claim(fabric, cidr));
+        reserved().forEach(cidr -> own.claim(fabric, cidr));
+        claimClusters(own);
+        objects.all(OfServiceCidr.class).forEach(this::checkServices);
+        var pools = objects.all(OfPool.class);
+        if (!pools.isEmpty()) {
+            var kept = new OverlapIndex(objects);
+            reserved().forEach(cidr -> kept.claim(fabric, cidr));
+            fabric.podPools().forEach(pool -> kept.claim(fabric, cidr(pool)));
+            claimClusters(kept);
+            for (var pool : pools) {
+                if (pool.cidr() != null) {
+                    kept.claim(pool, pool.cidr());
+                }
+            }
+        }
+    }
+
+    private void checkServices(OfServiceCidr services) {
+        var others = new OverlapIndex(objects);
+        Stream.concat(fabric.clusterCidrs().stream(), Stream.ofNullable(fabric.fabricCidr()))
+                .forEach(cidr -> others.claim(fabric, cidr));
+        claimClusters(others);
+        services.cidrs().forEach(cidr -> others.claim(services, cidr));
+    }
+
+    /** All that no pod has an address of. */
+    private Stream<Located<Cidr>> reserved() {
+        return Stream.concat(
+                fabric.serviceCidrs().stream(), Stream.ofNullable(fabric.fabricCidr()));
+    }
+
+    /** FabEdge lists the own cluster too. */
+    private void claimClusters(OverlapIndex index) {
+        objects.all(OfCluster.class).stream()
+                .filter(cluster -> !cluster.name().equals(fabric.cluster()))
+                .forEach(cluster -> cluster.cidrs().forEach(cidr -> index.claim(cluster, cidr)));
+    }
+
+    private static Located<Cidr> cidr(Located<PodPool> pool) {
+        return new Located<>(pool.value().cidr(), pool.place());
+    }
+
+    /** Holds the pods' prefixes against each other, and the Fabric's. */
+    void checkPods() {
+        var room = new FabricCidrCheck(fabric);
+        var calico = new CalicoBlocks(objects);
+        var taken = new OverlapIndex(objects);
+        for (var node : objects.all(OfNode.class)) {
+            var misfits = room.misfits(node);
+            if (!node.isEdge() && node.podCidrsUnder(fabric.cni()).isEmpty()) {
+                checkWithoutPods(
+                        node, calico.isThere() || fabric.cni() == Cni.CALICO ? List.of() : misfits);
+            } else if (!misfits.isEmpty()
+                    && objects.canFallBack(fabric)
+                    && objects.isAsBefore(node)) {
+                objects.refuse(fabric, ConflictErrors.unfit(fabric, node));
+                return;
+            } else {
+                misfits.forEach(error -> objects.refuse(node, error));
+                node.podCidrsUnder(fabric.cni()).forEach(cidr -> taken.claim(node, cidr));
+            }
+        }
+        calico.checkEdges(taken);
+    }
+
+    /** A cloud node that needed no pod CIDR does not end with Calico. */
+    private void checkWithoutPods(OfNode node, List<ManifestError> misfits) {
+        misfits.forEach(
+                objects.isAsBefore(node) ? objects::say : error -> objects.refuse(node, error));
+    }
+}

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent.directory;
+
+import io.selvedge.intent.manifest.YamlField;
+
+import io.selvedge.disk.AtomicFile;
+import io.selvedge.file.BoundedFile;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * What is to become of a folder of manifests, by the names of its files.
+ *
+ * @param put the contents of files that come, or take the place of others
+ * @param removed files that go
+ */
+public record FolderChange(SortedMap<String, byte[]> put, SortedSet<String> removed) {
+    public static final FolderChange NONE = new FolderChange(new TreeMap<>(), new TreeSet<>());
+
+    public FolderChange {
+        put = Collections.unmodifiableSortedMap(new TreeMap<>(put));
+        removed = Collections.unmodifiableSortedSet(new TreeSet<>(removed));
+    }
+
+    /** Puts a file in, or all manifests of a folder. */
+    public static FolderChange putting(Path path) throws IOException {
+        if (Files.isDirectory(path)) {
+            return switch (new FolderIntent(path).snapshot()) {
+                case FolderSnapshot.Unreadable(var reason) -> throw new IOException(reason);
+                case FolderSnapshot.Whole(_, var tooLong) when !tooLong.isEmpty() ->
+                        throw new IOException(tooLong(path.resolve(tooLong.first())));
+                case FolderSnapshot.Whole(var files, _) when files.isEmpty() ->
+                        throw new IOException(path + " has no manifests (*.yaml, *.yml, *.json)");
+                case FolderSnapshot.Whole(var files, _) -> new FolderChange(files, new TreeSet<>());
+            };
+        }
+        if (!Files.exists(path)) {
+            throw new NoSuchFileException(path.toString());
+        }
+        var name = path.getFileName().toString();
+        if (!FolderIntent.isManifest(name)) {
+            throw new IOException(
+                    "%s would be passed over: name it *.yaml, *.yml or *.json".formatted(path));
+        }
+        if (Files.size(path) > YamlField.LENGTH_MAX) {
+            throw new IOException(tooLong(path));
+        }
+        return put(name, BoundedFile.read(path, YamlField.LENGTH_MAX));
+    }
+
+    /** All of a stream, unless it is longer than a file may be. */
+    public static byte[] content(InputStream in) throws IOException {
+        var bytes = in.readNBytes(YamlField.LENGTH_MAX + 1);
+        if (bytes.length > YamlField.LENGTH_MAX) {
+            throw new IOException(tooLong("the input"));
+        }
+        return bytes;
+    }
+
+    public static FolderChange put(String file, byte[] content) {
+        return new FolderChange(new TreeMap<>(Map.of(file, content)), new TreeSet<>());
+    }
+
+    public static FolderChange removing(String file) {
+        return new FolderChange(new TreeMap<>(), new TreeSet<>(List.of(file)));
+    }
+
+    private static String tooLong(Object file) {
+        return "%s is longer than %d MiB: make several files of it"
+                .formatted(file, YamlField.LENGTH_MAX >> 20);
+    }
+
+    /** Whether it is about the file of this name. */
+    public boolean touches(String file) {
+        return put.containsKey(file) || removed.contains(file);
+    }
+
+    /** What a folder is once this is done. */
+    public FolderSnapshot over(FolderSnapshot folder) {
+        if (!(folder instanceof FolderSnapshot.Whole(var before, var tooLong))) {
+            return folder;
+        }
+        var files = new TreeMap<>(before);
+        files.keySet().removeAll(removed);
+        files.putAll(put);
+        var stillTooLong = new TreeSet<>(tooLong);
+        stillTooLong.removeIf(this::touches);
+        return new FolderSnapshot.Whole(files, stillTooLong);
+    }
+
+    /** What takes this back from a folder that was like that. */
+    public FolderChange undoing(FolderSnapshot.Whole before) {
+        var put = new TreeMap<>(before.files());
+        put.keySet().removeIf(file -> !touches(file));
+        var removed = new TreeSet<>(this.put.keySet());
+        removed.removeAll(before.files().keySet());
+        return new FolderChange(put, removed);
+    }
+
+    /** Does it, with what comes before what goes: so nothing that moves is ever missing. */
+    public void make(Path folder) throws IOException {
+        AtomicFile.writeAll(folder, put);
+        for (var file : removed) {
+            AtomicFile.delete(folder.resolve(file));
+        }
+    }
+}

@@ -1,0 +1,296 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent.kubernetes;
+
+import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
+import io.fabric8.kubernetes.api.model.GenericKubernetesResourceList;
+import io.fabric8.kubernetes.api.model.ListOptions;
+import io.fabric8.kubernetes.api.model.ListOptionsBuilder;
+import io.fabric8.kubernetes.client.Config;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientBuilder;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.Watch;
+import io.fabric8.kubernetes.client.Watcher;
+import io.fabric8.kubernetes.client.WatcherException;
+import io.fabric8.kubernetes.client.dsl.AnyNamespaceOperation;
+import io.fabric8.kubernetes.client.dsl.Resource;
+import io.selvedge.intent.manifest.ManifestReader;
+import java.net.HttpURLConnection;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Connections to an API server: they are given up together, as one that is silent looks like one
+ * that has no news.
+ */
+final class ApiSession implements AutoCloseable {
+    private static final long PAGE = 250;
+    private static final long WATCH_SECONDS = 600;
+    private static final ListOptions ONE = new ListOptionsBuilder().withLimit(1L).build();
+
+    /** How many beats pass before it is asked for the kinds that it had not, or denied. */
+    private static final int MISSING_BEATS = 10;
+
+    private final KubernetesClient client;
+    private final ObjectListener listener;
+    private final BlockingQueue<Heard> heard = new LinkedBlockingQueue<>();
+    private final List<Watch> watches = new ArrayList<>();
+    private final EnumSet<IntentKind> missing = EnumSet.noneOf(IntentKind.class);
+    private long newest;
+    private @Nullable Thread heart;
+    private volatile @Nullable RuntimeException refusal;
+
+    /** What the server said without being asked. */
+    sealed interface Heard {
+        record News(IntentKind kind, WatchUpdate news) implements Heard {}
+
+        /** A watch ended, as each does after a while: nobody can say what it missed. */
+        record Ended(WatcherException cause) implements Heard {}
+
+        /** It answers, and its newest version is this. */
+        record Alive(long version) implements Heard {}
+    }
+
+    ApiSession(Config config, ObjectListener listener) {
+        this.listener = listener;
+        client = new KubernetesClientBuilder().withConfig(config).build();
+    }
+
+    BlockingQueue<Heard> heard() {
+        return heard;
+    }
+
+    /** Why no sign of life has come. */
+    RuntimeException silence() {
+        return Objects.requireNonNullElseGet(
+                refusal, () -> new KubernetesClientException("it is silent"));
+    }
+
+    /** Asks for all objects of a kind, and waits for them; none where there is no such kind. */
+    WatchUpdate list(IntentKind kind) {
+        var objects = new ArrayList<CachedObject>();
+        try {
+            GenericKubernetesResourceList page;
+            String next = null;
+            do {
+                page =
+                        page(
+                                kind,
+                                new ListOptionsBuilder()
+                                        .withLimit(PAGE)
+                                        .withContinue(next)
+                                        .build());
+                page.getItems().forEach(object -> objects.add(served(kind, object)));
+                next = page.getMetadata().getContinue();
+            } while (next != null && !next.isEmpty());
+            newest = version(page);
+        } catch (KubernetesClientException failed) {
+            boolean isDenied = isForbidden(failed) && !kind.isVital();
+            if (!isDenied && !(isNotFound(failed) && kind.mayBeMissing())) {
+                throw failed;
+            }
+            missing.add(kind);
+            if (isDenied) {
+                return new WatchUpdate.Denied();
+            }
+        }
+        listener.listed(kind, objects.stream().map(CachedObject::name).collect(Collectors.toSet()));
+        return new WatchUpdate.Complete(newest, objects);
+    }
+
+    /**
+     * Has all be heard that follows what is known.
+     *
+     * @param known the version up to which all of a kind is
+     * @param beat how often the server is asked whether it is there
+     */
+    void listen(Set<IntentKind> kinds, ToLongFunction<IntentKind> known, Duration beat) {
+        for (var kind : kinds) {
+            if (missing.contains(kind)) {
+                continue;
+            }
+            var options =
+                    new ListOptionsBuilder()
+                            .withResourceVersion(Long.toString(known.applyAsLong(kind)))
+                            .withAllowWatchBookmarks(true)
+                            .withTimeoutSeconds(WATCH_SECONDS)
+                            .build();
+            watches.add(objects(kind).watch(options, new Ear(kind)));
+        }
+        heart = Thread.ofVirtual().name("kubernetes-heart").start(() -> beat(beat));
+    }
+
+    /** The client alone would leave its connections open for as long as the server likes. */
+    @Override
+    public void close() {
+        if (heart != null) {
+            heart.interrupt();
+        }
+        watches.forEach(Watch::close);
+        client.close();
+    }
+
+    private void beat(Duration beat) {
+        try {
+            for (int beats = 1; true; beats++) {
+                Thread.sleep(beat);
+                heard.add(new Heard.Alive(version(page(IntentKind.FABRIC, ONE))));
+                if (beats % MISSING_BEATS == 0 && missing.stream().anyMatch(this::isServed)) {
+                    heard.add(new Heard.Ended(new WatcherException("it has more kinds")));
+                }
+            }
+        } catch (RuntimeException failed) {
+            refusal = failed; // Whoever misses the next beats gives the session up.
+        } catch (InterruptedException closed) {
+            // Nobody waits for another.
+        }
+    }
+
+    private boolean isServed(IntentKind kind) {
+        try {
+            objects(kind).list(ONE);
+            return true;
+        } catch (KubernetesClientException failed) {
+            if (isNotFound(failed) || isForbidden(failed)) {
+                return false;
+            }
+            throw failed;
+        }
+    }
+
+    private static boolean isNotFound(KubernetesClientException failed) {
+        return failed.getCode() == HttpURLConnection.HTTP_NOT_FOUND;
+    }
+
+    private static boolean isForbidden(KubernetesClientException failed) {
+        return failed.getCode() == HttpURLConnection.HTTP_FORBIDDEN;
+    }
+
+    private GenericKubernetesResourceList page(IntentKind kind, ListOptions options) {
+        try {
+            return objects(kind).list(options);
+        } catch (KubernetesClientException failed) {
+            if (isNotFound(failed) && !kind.mayBeMissing()) {
+                throw new KubernetesClientException(
+                        "it has no %s; kubectl apply -f deploy/chart/crds"
+                                .formatted(kind.fullName()),
+                        failed);
+            }
+            throw failed;
+        }
+    }
+
+    /** What stands between us and the server may answer with a list that is none. */
+    private static long version(GenericKubernetesResourceList page) {
+        var version = page.getMetadata() == null ? null : page.getMetadata().getResourceVersion();
+        if (version == null || version.isEmpty()) {
+            throw new KubernetesClientException("its list has no version, and may not be complete");
+        }
+        return Long.parseLong(version);
+    }
+
+    private AnyNamespaceOperation<
+                    GenericKubernetesResource,
+                    GenericKubernetesResourceList,
+                    Resource<GenericKubernetesResource>>
+            objects(IntentKind kind) {
+        return client.genericKubernetesResources(kind.resource()).inAnyNamespace();
+    }
+
+    private CachedObject served(IntentKind kind, GenericKubernetesResource object) {
+        var name = name(kind, object);
+        var annotations = orNone(object.getMetadata().getAnnotations());
+        // Without the uid: the fabric knows its nodes by their names and keys, and did so before
+        // Kubernetes was asked.
+        var metadata = new TreeMap<String, Object>();
+        metadata.put("name", object.getMetadata().getName());
+        metadata.put("labels", orNone(object.getMetadata().getLabels()));
+        metadata.put("annotations", annotations);
+        if (kind.isNamespaced()) {
+            metadata.put("namespace", object.getMetadata().getNamespace());
+        }
+        var manifest = new LinkedHashMap<>(object.getAdditionalProperties());
+        // It is the longest part of a Node, and nobody reads more of it.
+        if (manifest.remove("status") instanceof Map<?, ?> status
+                && status.get("addresses") instanceof List<?> addresses) {
+            manifest.put("status", Map.of("addresses", addresses));
+        }
+        manifest.put("apiVersion", kind.apiVersion());
+        manifest.put("kind", kind.title());
+        manifest.put("metadata", metadata);
+        var declared = ManifestReader.read(kind.plural() + "/" + name, manifest);
+        listener.saw(kind, object, declared);
+        return new CachedObject(
+                name, version(object), declared, annotations.getOrDefault(IntentCache.CONFIRM, ""));
+    }
+
+    private static String name(IntentKind kind, GenericKubernetesResource object) {
+        var metadata = object.getMetadata();
+        return kind.isNamespaced()
+                ? metadata.getNamespace() + "/" + metadata.getName()
+                : metadata.getName();
+    }
+
+    private static long version(GenericKubernetesResource object) {
+        return Long.parseLong(object.getMetadata().getResourceVersion());
+    }
+
+    private static Map<String, String> orNone(@Nullable Map<String, String> texts) {
+        return texts == null ? Map.of() : texts;
+    }
+
+    /** Takes what a watch says, on the client's threads. */
+    private final class Ear implements Watcher<GenericKubernetesResource> {
+        private final IntentKind kind;
+
+        Ear(IntentKind kind) {
+            this.kind = kind;
+        }
+
+        /** The client would drop news that cannot be read, and go on. */
+        @Override
+        public void eventReceived(Action action, GenericKubernetesResource object) {
+            try {
+                hear(action, object);
+            } catch (RuntimeException | StackOverflowError | OutOfMemoryError failed) {
+                onClose(new WatcherException("cannot read what it says", failed));
+            }
+        }
+
+        private void hear(Action action, GenericKubernetesResource object) {
+            switch (action) {
+                case ADDED, MODIFIED -> news(new WatchUpdate.Changed(served(kind, object)));
+                case DELETED -> {
+                    var name = name(kind, object);
+                    listener.gone(kind, name);
+                    news(new WatchUpdate.Deleted(name, version(object)));
+                }
+                case BOOKMARK -> news(new WatchUpdate.AsOf(version(object)));
+                // The client closes such a watch, and says why then.
+                case ERROR -> {}
+            }
+        }
+
+        private void news(WatchUpdate news) {
+            heard.add(new Heard.News(kind, news));
+        }
+
+        @Override
+        public void onClose(WatcherException cause) {
+            heard.add(new Heard.Ended(cause));
+        }
+    }
+}

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent.manifest;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.snakeyaml.engine.v2.common.Anchor;
+import org.snakeyaml.engine.v2.events.AliasEvent;
+import org.snakeyaml.engine.v2.events.Event;
+import org.snakeyaml.engine.v2.events.NodeEvent;
+import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
+import org.snakeyaml.engine.v2.parser.Parser;
+
+/**
+ * Parses YAML within limits: whoever composes and reads what it gives needs no deep stack, and no
+ * more time and memory than the length of the text lets expect.
+ */
+final class BoundedParser implements Parser {
+    static final int DEPTH_MAX = 64;
+
+    /** How many values a document may have, with those that aliases repeat: some 100 MB. */
+    static final int NODES_MAX = 200_000;
+
+    private final Parser parser;
+    private final Deque<Open> open = new ArrayDeque<>();
+    private final Map<Anchor, Long> sizes = new HashMap<>();
+    private long nodes;
+
+    BoundedParser(Parser parser) {
+        this.parser = parser;
+    }
+
+    /** A limit was passed. */
+    static final class Exceeded extends MarkedYamlEngineException {
+        private static final long serialVersionUID = 1L;
+
+        private Exceeded(String problem, Event at) {
+            super(null, Optional.empty(), problem, at.getStartMark());
+        }
+    }
+
+    /** A collection that has not ended yet, and how many nodes came before it. */
+    private record Open(Optional<Anchor> anchor, long before) {}
+
+    @Override
+    public boolean hasNext() {
+        return parser.hasNext();
+    }
+
+    @Override
+    public boolean checkEvent(Event.ID id) {
+        return parser.checkEvent(id);
+    }
+
+    @Override
+    public Event peekEvent() {
+        return parser.peekEvent();
+    }
+
+    @Override
+    public Event next() {
+        var event = parser.next();
+        switch (event.getEventId()) {
+            case SequenceStart, MappingStart -> {
+                open.push(new Open(((NodeEvent) event).getAnchor(), nodes));
+                add(1, event);
+                if (open.size() > DEPTH_MAX) {
+                    throw new Exceeded("is nested deeper than " + DEPTH_MAX, event);
+                }
+            }
+            case SequenceEnd, MappingEnd -> {
+                var ended = open.pop();
+                ended.anchor().ifPresent(anchor -> sizes.put(anchor, nodes - ended.before()));
+            }
+            case Scalar -> {
+                add(1, event);
+                ((NodeEvent) event).getAnchor().ifPresent(anchor -> sizes.put(anchor, 1L));
+            }
+            case Alias -> repeat((AliasEvent) event);
+            case DocumentStart -> {
+                sizes.clear();
+                nodes = 0;
+            }
+            default -> {}
+        }
+        return event;
+    }
+
+    private void repeat(AliasEvent alias) {
+        if (open.stream().anyMatch(each -> each.anchor().equals(Optional.of(alias.getAlias())))) {
+            throw new Exceeded("contains itself by the alias *" + alias.getAlias(), alias);
+        }
+        add(sizes.getOrDefault(alias.getAlias(), 1L), alias);
+    }
+
+    private void add(long more, Event event) {
+        nodes += more;
+        if (nodes > NODES_MAX) {
+            throw new Exceeded("has more than %d values".formatted(NODES_MAX), event);
+        }
+    }
+}

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent.manifest;
+
+import io.selvedge.intent.Declaration;
+
+/** Reads how Calico gives out addresses, as it writes that itself. */
+final class CalicoManifests {
+    /** Begins the affinity of a block that a node has. */
+    static final String HOST = "host:";
+
+    private CalicoManifests() {}
+
+    static Declaration block(YamlField document) throws ManifestFault {
+        var name = name(document);
+        var spec = document.get("spec", "spec: { cidr: 10.244.0.0/26, affinity: \"host:cloud1\" }");
+        var affinity = spec.find("affinity");
+        var node = affinity == null ? "" : affinity.text();
+        return new Declaration.OfBlock(
+                Literals.name(name),
+                name.place(),
+                node.startsWith(HOST) ? node.substring(HOST.length()) : "",
+                Literals.cidr(spec.get("cidr", "cidr: 10.244.0.0/26")));
+    }
+
+    static Declaration pool(YamlField document) throws ManifestFault {
+        var name = name(document);
+        var spec = document.get("spec", "spec: { cidr: 10.244.0.0/16 }");
+        var disabled = spec.find("disabled");
+        return new Declaration.OfPool(
+                Literals.name(name),
+                name.place(),
+                disabled != null && disabled.flag()
+                        ? null
+                        : Literals.cidr(spec.get("cidr", "cidr: 10.244.0.0/16")));
+    }
+
+    private static YamlField name(YamlField document) throws ManifestFault {
+        return document.get("metadata", "metadata: { name: ... }").get("name", "name: ...");
+    }
+}

@@ -1,0 +1,265 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent.manifest;
+
+import io.selvedge.intent.Declaration;
+import io.selvedge.intent.Declaration.Connector;
+import io.selvedge.intent.Located;
+import io.selvedge.intent.ManifestError;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.ConnectorPorts;
+import io.selvedge.model.Intent.PodPool;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the kinds that are FabEdge's and our own. Strict: a field that nobody reads is a mistake of
+ * the writer.
+ */
+final class CustomResourceParser {
+    private static final Set<String> DOCUMENT =
+            Set.of("apiVersion", "kind", "metadata", "spec", "status");
+    private static final Set<String> METADATA =
+            Set.of(
+                    "name",
+                    "uid",
+                    "labels",
+                    "annotations",
+                    "creationTimestamp",
+                    "finalizers",
+                    "generation",
+                    "managedFields",
+                    "ownerReferences",
+                    "resourceVersion",
+                    "selfLink");
+
+    /** Below this many places, a range for the addresses of nodes is refused. */
+    private static final int FABRIC_BITS_MIN = 8;
+
+    private static final int IKE_PORT = 500;
+
+    private CustomResourceParser() {}
+
+    static Declaration community(YamlField document) throws ManifestFault {
+        var name = name(document);
+        String example = "spec: { members: [beijing.edge1] }";
+        var spec = document.get("spec", example).only(Set.of("members"));
+        var members = new ArrayList<Located<String>>();
+        for (var member : spec.get("members", "members: [beijing.edge1]").items()) {
+            String text = member.text();
+            int dot = text.indexOf('.');
+            if (dot <= 0 || dot == text.length() - 1) {
+                throw member.fault(
+                        "'" + text + "' is not cluster.node",
+                        "write it as " + ManifestError.CLUSTER + "." + text.replace(".", ""));
+            }
+            members.add(new Located<>(text, member.place()));
+        }
+        return new Declaration.OfCommunity(Literals.name(name), name.place(), members);
+    }
+
+    /** Also as FabEdge writes it; what it proves itself by, and its endpoints, say nothing yet. */
+    static Declaration cluster(YamlField document) throws ManifestFault {
+        var name = name(document);
+        var spec =
+                document.get("spec", "spec: { cidrs: [10.245.0.0/16] }")
+                        .only(Set.of("cidrs", "token", "endpoints"));
+        var cidrs = spec.find("cidrs");
+        return new Declaration.OfCluster(
+                Literals.clusterName(name),
+                name.place(),
+                cidrs == null ? List.of() : widest(Literals.cidrs(cidrs)));
+    }
+
+    /** Those that no other holds. */
+    private static List<Located<Cidr>> widest(List<Located<Cidr>> cidrs) {
+        var widest = new ArrayList<Located<Cidr>>();
+        cidrs.stream()
+                .sorted(Comparator.comparing(Located::value))
+                .filter(cidr ->
+                        widest.isEmpty() || !widest.getLast().value().contains(cidr.value()))
+                .forEach(widest::add);
+        return widest;
+    }
+
+    static Declaration fabric(YamlField document, Consumer<ManifestError> leftOut)
+            throws ManifestFault {
+        var name = name(document);
+        var spec =
+                document.get("spec", "spec: { clusterCIDRs: [10.244.0.0/16], ... }")
+                        .only(
+                                Set.of(
+                                        "clusterCIDRs",
+                                        "serviceCIDRs",
+                                        "fabricCIDR",
+                                        "podPools",
+                                        "cloudCNI",
+                                        "nodeCIDRs",
+                                        "workloads",
+                                        "connectorPort",
+                                        "connectorTCPPort",
+                                        "connectorWorkers",
+                                        "connectors"));
+        var clusterCidrs = spec.get("clusterCIDRs", "clusterCIDRs: [10.244.0.0/16]");
+        var serviceCidrs = spec.get("serviceCIDRs", "serviceCIDRs: [10.96.0.0/16]");
+        String example = "connectors: [{ node: cloud1, publicAddresses: [203.0.113.2] }]";
+        var connectorsField = spec.get("connectors", example);
+        var connectors = new ArrayList<Connector>();
+        var ports = ports(spec);
+        for (var item : notEmpty(connectorsField)) {
+            var connector = connector(item, leftOut);
+            for (var other : connectors) {
+                if ((ports.workers() || ports.tcp() != 0)
+                        && connector.isBehindTheAddressOf(other)) {
+                    throw item.fault(
+                            "shares an address with %s, and workers and TCP have the same ports on all connectors"
+                                    .formatted(other.node().value()),
+                            "give it an address of its own, or do without connectorWorkers and connectorTCPPort");
+                }
+            }
+            connectors.add(connector);
+        }
+        notEmpty(clusterCidrs);
+        var poolsField = spec.find("podPools");
+        var pools = new ArrayList<Located<PodPool>>();
+        for (var item : poolsField == null ? List.<YamlField>of() : poolsField.items()) {
+            pools.add(podPool(item));
+        }
+        return new Declaration.OfFabric(
+                Literals.clusterName(name),
+                name.place(),
+                Literals.cidrs(clusterCidrs),
+                Literals.cidrs(serviceCidrs),
+                pools,
+                fabricCidr(spec.find("fabricCIDR")),
+                connectors,
+                cni(spec.find("cloudCNI")),
+                nodeCidrs(spec.find("nodeCIDRs")),
+                ports);
+    }
+
+    private static ConnectorPorts ports(YamlField spec) throws ManifestFault {
+        int udp = port(spec.find("connectorPort"));
+        var workers = spec.find("connectorWorkers");
+        return new ConnectorPorts(
+                udp == IKE_PORT ? 0 : udp,
+                port(spec.find("connectorTCPPort")),
+                workers != null && workers.flag());
+    }
+
+    private static int port(@Nullable YamlField field) throws ManifestFault {
+        int port = field == null ? 0 : field.number();
+        if (field != null && (port < 1 || port > 65_535)) {
+            throw field.fault(port + " is no port", "write one from 1 to 65535, or leave it out");
+        }
+        return port;
+    }
+
+    private static Cni cni(@Nullable YamlField field) throws ManifestFault {
+        if (field == null) {
+            return Cni.SELVEDGE;
+        }
+        return switch (field.text()) {
+            case "flannel" -> Cni.FLANNEL;
+            case "calico" -> Cni.CALICO;
+            default ->
+                    throw field.fault(
+                            "'%s' is none that Selvedge runs beside".formatted(field.text()),
+                            "write flannel (also for k3s) or calico");
+        };
+    }
+
+    private static Declaration.NodeCidrs nodeCidrs(@Nullable YamlField field) throws ManifestFault {
+        if (field == null) {
+            return Declaration.NodeCidrs.NONE;
+        }
+        var cloud = field.only(Set.of("cloud", "edges")).get("cloud", "cloud: [10.0.0.0/24]");
+        notEmpty(cloud);
+        var edges = field.find("edges");
+        return new Declaration.NodeCidrs(ranges(cloud), edges == null ? List.of() : ranges(edges));
+    }
+
+    private static List<Cidr> ranges(YamlField list) throws ManifestFault {
+        return Literals.cidrs(list).stream().map(Located::value).toList();
+    }
+
+    static Declaration lab(YamlField document) throws ManifestFault {
+        var name = document.get("metadata", "metadata: { name: demo }").get("name", "name: demo");
+        return new Declaration.OfLab(name.text(), name.place());
+    }
+
+    private static @Nullable Located<Cidr> fabricCidr(@Nullable YamlField field)
+            throws ManifestFault {
+        if (field == null) {
+            return null;
+        }
+        if (!field.isText() || field.text().contains(",")) {
+            throw field.fault(
+                    "is not one range",
+                    "write one, of IPv4 or IPv6: pods of both families reach each other over it");
+        }
+        var cidr = Literals.cidr(field);
+        var range = cidr.value();
+        if (range.base().bits() - range.length() < FABRIC_BITS_MIN
+                || !range.base().isOfUseToOthers()) {
+            throw field.fault(
+                    "'%s' is no range for the addresses of nodes".formatted(range),
+                    "write one of at least 256 addresses that nothing else uses, as 100.71.0.0/16"
+                            + " or fd71:5e1::/64");
+        }
+        return cidr;
+    }
+
+    private static Located<PodPool> podPool(YamlField item) throws ManifestFault {
+        item.only(Set.of("cidr", "maskSize"));
+        var cidr = Literals.cidr(item.get("cidr", "cidr: 10.244.128.0/17"));
+        var maskSize = item.get("maskSize", "maskSize: 24");
+        try {
+            return new Located<>(new PodPool(cidr.value(), maskSize.number()), cidr.place());
+        } catch (IllegalArgumentException unfit) {
+            throw maskSize.fault(
+                    String.valueOf(unfit.getMessage()),
+                    "it is the prefix length of what one node gets");
+        }
+    }
+
+    private static Connector connector(YamlField item, Consumer<ManifestError> leftOut)
+            throws ManifestFault {
+        item.only(Set.of("node", "publicAddresses"));
+        var node = item.get("node", "node: cloud1");
+        var list = item.get("publicAddresses", "publicAddresses: [203.0.113.2]");
+        var texts = new ArrayList<Located<String>>();
+        for (var text : notEmpty(list)) {
+            texts.add(new Located<>(text.text(), text.place()));
+        }
+        var addresses = PublicAddresses.of(texts, leftOut);
+        if (addresses.isEmpty()) {
+            throw list.fault("has none that serves", "name at least one");
+        }
+        return new Connector(
+                new Located<>(Literals.name(node), node.place()),
+                addresses.addresses(),
+                addresses.hosts(),
+                addresses.port());
+    }
+
+    private static YamlField name(YamlField document) throws ManifestFault {
+        return document.only(DOCUMENT)
+                .get("metadata", "metadata: { name: ... }")
+                .only(METADATA)
+                .get("name", "name: ...");
+    }
+
+    private static List<YamlField> notEmpty(YamlField list) throws ManifestFault {
+        var items = list.items();
+        if (items.isEmpty()) {
+            throw list.fault("is empty", "name at least one");
+        }
+        return items;
+    }
+}

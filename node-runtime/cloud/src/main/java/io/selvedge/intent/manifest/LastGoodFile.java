@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent.manifest;
+
+import io.selvedge.intent.LastGood;
+import io.selvedge.intent.LastGood.KeptObject;
+import io.selvedge.intent.Located;
+import io.selvedge.disk.AtomicFile;
+import io.selvedge.file.SecretFile;
+import io.selvedge.model.IpAddress;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+
+/**
+ * The last good objects at rest: a document for each, with the file that it came from, and one for
+ * each host name, with its addresses. Only its owner may read it.
+ */
+public record LastGoodFile(Path path) {
+    private static final int LENGTH_MAX = 64 << 20;
+
+    /** Nothing when there is no file. */
+    LastGood read() throws IOException {
+        if (!Files.exists(path)) {
+            return LastGood.NOTHING;
+        }
+        var objects = new TreeMap<String, KeptObject>();
+        var hosts = new TreeMap<String, List<IpAddress>>();
+        try {
+            YamlField.each(
+                    path.toString(),
+                    SecretFile.text(SecretFile.reclaim(path), LENGTH_MAX),
+                    document -> {
+                        var host = document.find("host");
+                        if (host == null) {
+                            var object = object(document);
+                            objects.put(object.declaration().key(), object);
+                        } else {
+                            hosts.put(host.text(), addresses(document));
+                        }
+                    });
+        } catch (ManifestFault damaged) {
+            throw new IOException(damaged.getMessage(), damaged);
+        }
+        return new LastGood(objects, hosts);
+    }
+
+    private static KeptObject object(YamlField document) throws ManifestFault {
+        var object = new ManifestObject(document.get("object", "object: {}"), null);
+        return new KeptObject(
+                document.get("file", "file: a.yaml").text(),
+                ManifestReader.declaration(object, _ -> {}));
+    }
+
+    private static List<IpAddress> addresses(YamlField document) throws ManifestFault {
+        var addresses = new ArrayList<IpAddress>();
+        for (var item : document.get("addresses", "addresses: []").items()) {
+            addresses.add(Literals.address(new Located<>(item.text(), item.place())));
+        }
+        return addresses;
+    }
+
+    public void write(LastGood good) throws IOException {
+        write(good, new ManifestTexts());
+    }
+
+    void write(LastGood good, ManifestTexts texts) throws IOException {
+        var all = new StringBuilder();
+        var objects = texts.of(good).iterator();
+        var files = texts.files(good);
+        for (var object : good.objects().values()) {
+            // Both are mappings of one line; this one goes on with the other.
+            var file = Objects.requireNonNull(files.get(object.file()));
+            all.append("--- ")
+                    .append(file, 0, file.length() - 1)
+                    .append(", object: ")
+                    .append(objects.next())
+                    .append("}\n");
+        }
+        good.hosts()
+                .forEach((host, addresses) -> {
+                    var texted = addresses.stream().map(IpAddress::toString).toList();
+                    all.append("--- ")
+                            .append(ManifestTexts.line(Map.of("host", host, "addresses", texted)))
+                            .append('\n');
+                });
+        AtomicFile.writeSecret(path, all.toString());
+    }
+}

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent.manifest;
+
+import io.selvedge.intent.Located;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/** Names, addresses and prefixes as manifests write them; stricter than the model's own parsing. */
+public final class Literals {
+    private static final Pattern SUBDOMAIN =
+            Pattern.compile("[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*");
+    private static final Pattern DNS_LABEL = Pattern.compile("[a-z0-9]([-a-z0-9]*[a-z0-9])?");
+    private static final Pattern LABEL_VALUE =
+            Pattern.compile("[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?");
+    private static final Pattern DOTTED =
+            Pattern.compile("(0|[1-9]\\d{0,2})(\\.(0|[1-9]\\d{0,2})){3}");
+
+    private Literals() {}
+
+    /** An RFC 1123 subdomain, as Kubernetes names its objects. */
+    static String name(YamlField field) throws ManifestFault {
+        String text = field.text();
+        if (text.length() > 253 || !SUBDOMAIN.matcher(text).matches()) {
+            throw field.fault(
+                    "'" + text + "' is not a name",
+                    "use lower-case letters, digits, '-' and '.', at most 253 of them");
+        }
+        return text;
+    }
+
+    /** A name without dots, so that {@code cluster.node} has one reading. */
+    static String clusterName(YamlField field) throws ManifestFault {
+        String text = field.text();
+        if (text.length() > 63 || !DNS_LABEL.matcher(text).matches()) {
+            throw field.fault(
+                    "'" + text + "' is not a cluster name",
+                    "use lower-case letters, digits and '-', at most 63 of them");
+        }
+        return text;
+    }
+
+    /** The value of a label or a uid; empty is allowed and means absent. */
+    static String labelValue(Located<String> label) throws ManifestFault {
+        String text = label.value();
+        if (!text.isEmpty() && (text.length() > 63 || !LABEL_VALUE.matcher(text).matches())) {
+            throw new ManifestFault(
+                    label.place()
+                            .error(
+                                    "'" + text + "' is not a label value",
+                                    "use letters, digits, '-', '_' and '.', at most 63 of them"));
+        }
+        return text;
+    }
+
+    static List<Located<Cidr>> cidrs(YamlField list) throws ManifestFault {
+        var cidrs = new ArrayList<Located<Cidr>>();
+        for (var item : list.items()) {
+            cidrs.add(cidr(item));
+        }
+        return cidrs;
+    }
+
+    /** Several in one text, separated by commas. */
+    static List<Located<Cidr>> listedCidrs(Located<String> list) throws ManifestFault {
+        var cidrs = new ArrayList<Located<Cidr>>();
+        for (var text : list.value().split(",", -1)) {
+            cidrs.add(cidr(new Located<>(text.strip(), list.place())));
+        }
+        return cidrs;
+    }
+
+    public static Located<Cidr> cidr(YamlField field) throws ManifestFault {
+        return cidr(new Located<>(field.text(), field.place()));
+    }
+
+    private static Located<Cidr> cidr(Located<String> literal) throws ManifestFault {
+        String text = literal.value();
+        int slash = text.indexOf('/');
+        if (slash < 0 || !text.substring(slash + 1).matches("0|[1-9]\\d{0,2}")) {
+            throw fault(literal, "'" + text + "' is not a CIDR", "write it as 10.244.1.0/24");
+        }
+        var base = address(new Located<>(text.substring(0, slash), literal.place()));
+        int length = Integer.parseInt(text.substring(slash + 1));
+        if (length > base.bits()) {
+            throw fault(
+                    literal,
+                    "'" + text + "' has a prefix length over " + base.bits(),
+                    "write a length from 0 to " + base.bits());
+        }
+        try {
+            return new Located<>(new Cidr(base, length), literal.place());
+        } catch (IllegalArgumentException hostBits) {
+            String said = String.valueOf(hostBits.getMessage());
+            int semicolon = said.indexOf("; ");
+            throw fault(
+                    literal,
+                    said.substring(0, semicolon < 0 ? said.length() : semicolon),
+                    semicolon < 0 ? "write the base address" : said.substring(semicolon + 2));
+        }
+    }
+
+    private static ManifestFault fault(Located<String> literal, String problem, String fix) {
+        return new ManifestFault(literal.place().error(problem, fix));
+    }
+
+    public static IpAddress address(Located<String> literal) throws ManifestFault {
+        String text = literal.value();
+        boolean plausible =
+                text.indexOf(':') >= 0 ? text.indexOf('%') < 0 : DOTTED.matcher(text).matches();
+        if (plausible) {
+            try {
+                return IpAddress.parse(text);
+            } catch (IllegalArgumentException notAnAddress) {
+                // falls through to the one error below
+            }
+        }
+        throw new ManifestFault(
+                literal.place()
+                        .error(
+                                "'" + text + "' is not an IP address",
+                                "write it as 10.99.2.2 or 2001:db8::2"));
+    }
+}

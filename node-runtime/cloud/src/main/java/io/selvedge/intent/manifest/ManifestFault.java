@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent.manifest;
+
+import io.selvedge.intent.ManifestError;
+
+/** Carries the error that ends the reading of one document up to the reader. */
+public final class ManifestFault extends Exception {
+    private static final long serialVersionUID = 1L;
+
+    private final transient ManifestError error;
+
+    ManifestFault(ManifestError error) {
+        super(error.toString(), null, false, false);
+        this.error = error;
+    }
+
+    public ManifestError error() {
+        return error;
+    }
+}

@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent.manifest;
+
+import io.selvedge.intent.Declaration;
+import io.selvedge.file.BoundedFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An object of a manifest: a document, or an item of one that is a list, as {@code kubectl get}
+ * prints it. Whether it is a good one shows when it is read.
+ *
+ * @param ofList what an item of a typed list is when it does not say so; null for others
+ */
+public record ManifestObject(YamlField fields, @Nullable Type ofList) {
+    private static final String LIST = "List";
+
+    /** The kinds that are read, and the {@code apiVersion} of each. */
+    static final Map<String, String> KINDS =
+            Map.of(
+                    "Node",
+                    "v1",
+                    "Service",
+                    "v1",
+                    "ServiceCIDR",
+                    "networking.k8s.io/v1",
+                    "EndpointSlice",
+                    "discovery.k8s.io/v1",
+                    "Community",
+                    "fabedge.io/v1alpha1",
+                    "Cluster",
+                    "fabedge.io/v1alpha1",
+                    "Fabric",
+                    "selvedge.io/v1alpha1",
+                    "Lab",
+                    "selvedge.io/v1alpha1",
+                    "IPAMBlock",
+                    "crd.projectcalico.org/v1",
+                    "IPPool",
+                    "crd.projectcalico.org/v1");
+
+    /** Those whose names count within a namespace. */
+    private static final Set<String> NAMESPACED = Set.of("Service", "EndpointSlice");
+
+    private static final String DEFAULT_NAMESPACE = "default";
+
+    /** What an object is. */
+    record Type(YamlField apiVersion, YamlField kind) {}
+
+    /** The objects of a file. */
+    public static List<ManifestObject> of(Path file) throws IOException, ManifestFault {
+        var name = file.getFileName().toString();
+        if (Files.size(file) > YamlField.LENGTH_MAX) {
+            throw YamlField.tooLong(name);
+        }
+        var text = BoundedFile.text(file, YamlField.LENGTH_MAX);
+        var objects = new ArrayList<ManifestObject>();
+        YamlField.each(name, text, document -> objects.addAll(of(document)));
+        return objects;
+    }
+
+    /** The objects of a document. */
+    static List<ManifestObject> of(YamlField document) throws ManifestFault {
+        var kind = document.find("kind");
+        if (kind == null || !kind.isText() || !kind.text().endsWith(LIST)) {
+            return List.of(new ManifestObject(document, null));
+        }
+        var ofItems = kind.text().substring(0, kind.text().length() - LIST.length());
+        var type =
+                ofItems.isEmpty()
+                        ? null
+                        : new Type(document.get("apiVersion", "apiVersion: v1"), kind.as(ofItems));
+        var items = new ArrayList<ManifestObject>();
+        for (var item : document.get("items", "items: []").items()) {
+            items.add(new ManifestObject(item, type));
+        }
+        return items;
+    }
+
+    Type type() throws ManifestFault {
+        return ofList != null && fields.find("kind") == null
+                ? ofList
+                : new Type(
+                        fields.get("apiVersion", "apiVersion: selvedge.io/v1alpha1"),
+                        fields.get("kind", "kind: Node"));
+    }
+
+    /** Its kind; empty when it has none that could be read. */
+    public String kind() {
+        try {
+            var own = fields.find("kind");
+            return own != null ? own.text() : ofList == null ? "" : ofList.kind().text();
+        } catch (ManifestFault _) {
+            return "";
+        }
+    }
+
+    /** Its name, behind a namespace where it has one; empty when it could not be read. */
+    public String name() {
+        try {
+            var metadata = fields.find("metadata");
+            var name = metadata == null ? null : metadata.find("name");
+            if (metadata == null || name == null) {
+                return "";
+            }
+            return NAMESPACED.contains(kind())
+                    ? namespace(metadata) + "/" + name.text()
+                    : name.text();
+        } catch (ManifestFault _) {
+            return "";
+        }
+    }
+
+    /** Where the object of some metadata is. */
+    static String namespace(YamlField metadata) throws ManifestFault {
+        var namespace = metadata.find("namespace");
+        return namespace == null ? DEFAULT_NAMESPACE : Literals.name(namespace);
+    }
+
+    /** As {@link Declaration#key}; empty when it does not say which object it is. */
+    String key() {
+        return KINDS.containsKey(kind()) && !name().isEmpty()
+                ? Declaration.key(kind(), name())
+                : "";
+    }
+}

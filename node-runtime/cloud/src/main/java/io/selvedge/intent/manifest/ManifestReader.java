@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent.manifest;
+
+import io.selvedge.intent.Declaration;
+import io.selvedge.intent.Declared;
+import io.selvedge.intent.Declared.Rejection;
+import io.selvedge.intent.ManifestError;
+import io.selvedge.intent.SourceLocation;
+import io.selvedge.model.DidYouMean;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+
+/**
+ * Reads one manifest file: text in, declarations and rejections out. Each object gives one
+ * declaration or its first error.
+ */
+public final class ManifestReader {
+    private ManifestReader() {}
+
+    public static Declared.Whole read(String file, String text) {
+        var declarations = new ArrayList<Declaration>();
+        var rejections = new ArrayList<Rejection>();
+        var documents = new AtomicInteger();
+        try {
+            YamlField.each(
+                    file,
+                    text,
+                    document -> {
+                        documents.incrementAndGet();
+                        read(document, declarations, rejections);
+                    });
+        } catch (ManifestFault notYaml) {
+            return new Declared.Whole(List.of(), List.of(new Rejection("", notYaml.error())));
+        }
+        if (documents.get() == 0) {
+            var nothing =
+                    new SourceLocation(file, 1, 1, "")
+                            .error(
+                                    "declares nothing",
+                                    "remove the file if what it declared shall go");
+            rejections.add(new Rejection("", nothing));
+        }
+        return new Declared.Whole(declarations, rejections);
+    }
+
+    /**
+     * Reads an object that was never a text, as an API server has it.
+     *
+     * @param place how errors name it
+     */
+    public static Declared.Whole read(String place, Map<String, ?> object) {
+        var declarations = new ArrayList<Declaration>();
+        var rejections = new ArrayList<Rejection>();
+        read(YamlField.of(place, object), declarations, rejections);
+        return new Declared.Whole(declarations, rejections);
+    }
+
+    private static void read(
+            YamlField document, List<Declaration> declarations, List<Rejection> rejections) {
+        try {
+            for (var object : ManifestObject.of(document)) {
+                try {
+                    declarations.add(
+                            declaration(
+                                    object,
+                                    error -> rejections.add(new Rejection(object.key(), error))));
+                } catch (ManifestFault fault) {
+                    rejections.add(new Rejection(object.key(), fault.error()));
+                }
+            }
+        } catch (ManifestFault noObjects) {
+            rejections.add(new Rejection("", noObjects.error()));
+        }
+    }
+
+    /**
+     * Reads an object.
+     *
+     * @param leftOut told what of it does not count, when the rest does
+     */
+    static Declaration declaration(ManifestObject object, Consumer<ManifestError> leftOut)
+            throws ManifestFault {
+        var fields = object.fields();
+        var type = object.type();
+        return switch (type.apiVersion().text() + " " + type.kind().text()) {
+            case "v1 Node" -> NodeManifest.read(fields, leftOut);
+            case "v1 Service" -> ServiceManifests.service(fields);
+            case "discovery.k8s.io/v1 EndpointSlice" -> ServiceManifests.endpoints(fields);
+            case "fabedge.io/v1alpha1 Community" -> CustomResourceParser.community(fields);
+            case "fabedge.io/v1alpha1 Cluster" -> CustomResourceParser.cluster(fields);
+            case "selvedge.io/v1alpha1 Fabric" -> CustomResourceParser.fabric(fields, leftOut);
+            case "networking.k8s.io/v1 ServiceCIDR" -> ServiceManifests.cidrs(fields);
+            case "selvedge.io/v1alpha1 Lab" -> CustomResourceParser.lab(fields);
+            case "crd.projectcalico.org/v1 IPAMBlock" -> CalicoManifests.block(fields);
+            case "crd.projectcalico.org/v1 IPPool" -> CalicoManifests.pool(fields);
+            default -> throw unknown(type.apiVersion(), type.kind());
+        };
+    }
+
+    private static ManifestFault unknown(YamlField apiVersion, YamlField kind)
+            throws ManifestFault {
+        var wanted = ManifestObject.KINDS.get(kind.text());
+        if (wanted == null) {
+            var near = DidYouMean.near(kind.text(), ManifestObject.KINDS.keySet());
+            return kind.fault(
+                    "'%s' of %s is not a kind that Selvedge reads"
+                            .formatted(kind.text(), apiVersion.text()),
+                    near.isEmpty()
+                            ? "use Fabric, Node, Community, Service, EndpointSlice or Cluster, or"
+                                    + " move the document out of this folder"
+                            : DidYouMean.question(near));
+        }
+        return apiVersion.fault(
+                "'%s' is not the version of %s".formatted(apiVersion.text(), kind.text()),
+                "write " + wanted);
+    }
+}

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent.manifest;
+
+import io.selvedge.intent.Declaration;
+import io.selvedge.intent.LastGood;
+import io.selvedge.intent.LastGood.KeptObject;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import org.snakeyaml.engine.v2.api.Dump;
+import org.snakeyaml.engine.v2.api.DumpSettings;
+import org.snakeyaml.engine.v2.common.FlowStyle;
+
+/**
+ * Manifests of one line. Who keeps one of these writes a declaration once, for as long as it
+ * counts: thousands do, and one of them changes.
+ */
+final class ManifestTexts {
+    private static final DumpSettings LINE =
+            DumpSettings.builder()
+                    .setDereferenceAliases(true)
+                    .setDefaultFlowStyle(FlowStyle.FLOW)
+                    .setWidth(Integer.MAX_VALUE)
+                    .build();
+
+    private IdentityHashMap<Declaration, String> written = new IdentityHashMap<>();
+    private Map<String, String> files = new HashMap<>();
+
+    /** One for each object, in their order. */
+    List<String> of(LastGood good) {
+        var now = new IdentityHashMap<Declaration, String>();
+        var texts = new ArrayList<String>();
+        for (var declaration :
+                good.objects().values().stream().map(KeptObject::declaration).toList()) {
+            var text = written.get(declaration);
+            if (text == null) {
+                text = line(ManifestWriter.write(declaration));
+            }
+            now.put(declaration, text);
+            texts.add(text);
+        }
+        written = now;
+        return texts;
+    }
+
+    /** By its name, a mapping that names each file that objects are from. */
+    Map<String, String> files(LastGood good) {
+        var before = files;
+        files = new HashMap<>();
+        for (var object : good.objects().values()) {
+            files.put(
+                    object.file(),
+                    before.computeIfAbsent(object.file(), file -> line(Map.of("file", file))));
+        }
+        return files;
+    }
+
+    /** A value as YAML, without an end of line. */
+    static String line(Object value) {
+        return new Dump(LINE).dumpToString(value).strip();
+    }
+}

@@ -1,0 +1,245 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent.manifest;
+
+import io.selvedge.intent.Declaration;
+import io.selvedge.intent.Declaration.Connector;
+import io.selvedge.intent.Declaration.OfBlock;
+import io.selvedge.intent.Declaration.OfCluster;
+import io.selvedge.intent.Declaration.OfCommunity;
+import io.selvedge.intent.Declaration.OfEndpoints;
+import io.selvedge.intent.Declaration.OfFabric;
+import io.selvedge.intent.Declaration.OfLab;
+import io.selvedge.intent.Declaration.OfNode;
+import io.selvedge.intent.Declaration.OfPool;
+import io.selvedge.intent.Declaration.OfService;
+import io.selvedge.intent.Declaration.OfServiceCidr;
+import io.selvedge.intent.IntentAssembly;
+import io.selvedge.intent.Located;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudAccess;
+import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.Role;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.snakeyaml.engine.v2.api.Dump;
+import org.snakeyaml.engine.v2.api.DumpSettings;
+import org.snakeyaml.engine.v2.common.FlowStyle;
+
+/** Gives the shortest manifest from which {@link ManifestReader} reads the same declaration. */
+public final class ManifestWriter {
+    private static final String CALICO = "crd.projectcalico.org/v1";
+
+    private ManifestWriter() {}
+
+    /** A manifest of these, a document each: the same text in every process. */
+    public static String text(Collection<? extends Declaration> declarations) {
+        var settings =
+                DumpSettings.builder()
+                        .setDereferenceAliases(true)
+                        .setExplicitStart(true)
+                        .setDefaultFlowStyle(FlowStyle.BLOCK)
+                        .build();
+        return new Dump(settings)
+                .dumpAllToString(declarations.stream().map(ManifestWriter::write).iterator());
+    }
+
+    /** The fields of the manifest. */
+    public static Map<String, Object> write(Declaration declaration) {
+        return switch (declaration) {
+            case OfNode node -> node(node);
+            case OfCommunity(var name, _, var members) ->
+                    object(
+                            "fabedge.io/v1alpha1",
+                            "Community",
+                            Map.of("name", name),
+                            Map.of("members", texts(members)));
+            case OfFabric fabric -> fabric(fabric);
+            case OfService service -> ServiceWriter.service(service);
+            case OfEndpoints slice -> ServiceWriter.endpoints(slice);
+            case OfCluster(var name, _, var cidrs) ->
+                    object(
+                            "fabedge.io/v1alpha1",
+                            "Cluster",
+                            Map.of("name", name),
+                            Map.of("cidrs", texts(cidrs)));
+            case OfPool(var name, _, var cidr) ->
+                    object(
+                            CALICO,
+                            "IPPool",
+                            Map.of("name", name),
+                            cidr == null
+                                    ? Map.of("disabled", true)
+                                    : Map.of("cidr", cidr.value().toString()));
+            case OfBlock(var name, _, var node, var cidr) -> {
+                var spec = new TreeMap<String, Object>();
+                spec.put("cidr", cidr.value().toString());
+                putUnlessEmpty(spec, "affinity", node.isEmpty() ? "" : CalicoManifests.HOST + node);
+                yield object(CALICO, "IPAMBlock", Map.of("name", name), spec);
+            }
+            case OfServiceCidr(var name, _, var cidrs) ->
+                    object(
+                            "networking.k8s.io/v1",
+                            "ServiceCIDR",
+                            Map.of("name", name),
+                            Map.of("cidrs", texts(cidrs)));
+            case OfLab(var name, _) ->
+                    object("selvedge.io/v1alpha1", "Lab", Map.of("name", name), Map.of());
+        };
+    }
+
+    private static Map<String, Object> node(OfNode declared) {
+        var node = declared.node();
+        var labels = new TreeMap<String, String>();
+        if (node.roles().contains(Role.EDGE)) {
+            labels.put(NodeManifest.EDGE, "");
+        }
+        if (node.roles().contains(Role.CONNECTOR)) {
+            labels.put(
+                    IntentAssembly.CONNECTOR_LABEL,
+                    node.roles().contains(Role.AGENT) ? NodeManifest.AS_AGENT : "");
+        }
+        if (node.roles().contains(Role.RELAY)) {
+            labels.put(NodeManifest.RELAY, "");
+        }
+        if (declared.marks().authority()) {
+            labels.put(NodeManifest.AUTHORITY, "");
+        }
+        if (node.cloudAccess().denied()) {
+            labels.put(CloudAccess.LABEL, "false");
+        }
+        putUnlessEmpty(labels, NodeManifest.SITE, node.site());
+        putUnlessEmpty(labels, NodeManifest.ZONE, node.zone());
+        putUnlessEmpty(labels, NodeManifest.REGION, node.region());
+
+        var metadata = new TreeMap<String, Object>();
+        metadata.put("name", node.name());
+        putUnlessEmpty(metadata, "uid", node.uid());
+        metadata.put("labels", labels);
+        var annotations = annotations(declared);
+        if (!annotations.isEmpty()) {
+            metadata.put("annotations", annotations);
+        }
+        var podCidrs =
+                declared.marks().subnets()
+                        ? declared.marks().given().stream().map(Cidr::toString).toList()
+                        : texts(declared.podCidrs());
+        var object =
+                object(
+                        "v1",
+                        "Node",
+                        metadata,
+                        podCidrs.isEmpty() ? Map.of() : Map.of("podCIDRs", podCidrs));
+        var internal =
+                node.cloudAccess().addresses().stream()
+                        .map(each ->
+                                new TreeMap<>(
+                                        Map.of(
+                                                "type",
+                                                NodeManifest.INTERNAL,
+                                                "address",
+                                                each.toString())))
+                        .toList();
+        if (!internal.isEmpty()) {
+            object.put("status", Map.of("addresses", internal));
+        }
+        return object;
+    }
+
+    private static Map<String, String> annotations(OfNode declared) {
+        var annotations = new TreeMap<String, String>();
+        putUnlessEmpty(
+                annotations,
+                NodeManifest.PUBLIC_ADDRESSES,
+                String.join(
+                        ",",
+                        new PublicAddresses(
+                                        declared.node().publicAddresses(),
+                                        declared.publicHosts(),
+                                        declared.node().publicPort())
+                                .texts()));
+        if (declared.marks().subnets()) {
+            annotations.put(NodeManifest.SUBNETS, String.join(",", texts(declared.podCidrs())));
+        }
+        for (var tunnel : declared.marks().tunnels()) {
+            annotations.put(
+                    tunnel.isV6() ? NodeManifest.VXLAN_V6 : NodeManifest.VXLAN, tunnel.toString());
+        }
+        return annotations;
+    }
+
+    private static void putUnlessEmpty(Map<String, ? super String> map, String key, String value) {
+        if (!value.isEmpty()) {
+            map.put(key, value);
+        }
+    }
+
+    private static Map<String, Object> fabric(OfFabric fabric) {
+        var spec = new TreeMap<String, Object>();
+        spec.put("clusterCIDRs", texts(fabric.clusterCidrs()));
+        spec.put("serviceCIDRs", texts(fabric.serviceCidrs()));
+        if (fabric.fabricCidr() != null) {
+            spec.put("fabricCIDR", fabric.fabricCidr().value().toString());
+        }
+        var pools = new ArrayList<Map<String, Object>>();
+        for (var pool : fabric.podPools()) {
+            var fields = new TreeMap<String, Object>();
+            fields.put("cidr", pool.value().cidr().toString());
+            fields.put("maskSize", pool.value().maskSize());
+            pools.add(fields);
+        }
+        spec.put("podPools", pools);
+        if (fabric.cni() != Cni.SELVEDGE) {
+            spec.put("cloudCNI", fabric.cni().toString());
+        }
+        if (fabric.ports().udp() != 0) {
+            spec.put("connectorPort", fabric.ports().udp());
+        }
+        if (fabric.ports().tcp() != 0) {
+            spec.put("connectorTCPPort", fabric.ports().tcp());
+        }
+        if (fabric.ports().workers()) {
+            spec.put("connectorWorkers", true);
+        }
+        var nodes = fabric.nodeCidrs();
+        if (!nodes.cloud().isEmpty()) {
+            spec.put(
+                    "nodeCIDRs",
+                    new TreeMap<>(
+                            Map.of(
+                                    "cloud",
+                                    nodes.cloud().stream().map(Cidr::toString).toList(),
+                                    "edges",
+                                    nodes.edges().stream().map(Cidr::toString).toList())));
+        }
+        spec.put(
+                "connectors", fabric.connectors().stream().map(ManifestWriter::connector).toList());
+        return object("selvedge.io/v1alpha1", "Fabric", Map.of("name", fabric.cluster()), spec);
+    }
+
+    private static Map<String, Object> connector(Connector connector) {
+        var fields = new TreeMap<String, Object>();
+        fields.put("node", connector.node().value());
+        fields.put(
+                "publicAddresses",
+                new PublicAddresses(
+                                connector.publicAddresses(),
+                                connector.publicHosts(),
+                                connector.publicPort())
+                        .texts());
+        return fields;
+    }
+
+    static Map<String, Object> object(
+            String apiVersion, String kind, Map<String, ?> metadata, Map<String, ?> spec) {
+        return new TreeMap<>(
+                Map.of("apiVersion", apiVersion, "kind", kind, "metadata", metadata, "spec", spec));
+    }
+
+    private static List<String> texts(Collection<? extends Located<?>> located) {
+        return located.stream().map(each -> each.value().toString()).toList();
+    }
+}

@@ -1,0 +1,240 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent.manifest;
+
+import io.selvedge.intent.Declaration;
+import io.selvedge.intent.IntentAssembly;
+import io.selvedge.intent.Located;
+import io.selvedge.intent.ManifestError;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudAccess;
+import io.selvedge.model.DidYouMean;
+import io.selvedge.model.Intent.NodeIntent;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Role;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads a Kubernetes {@code v1 Node}. Fields that say nothing to the fabric are passed over, so
+ * that the output of {@code kubectl get node -o yaml} is a manifest.
+ */
+public final class NodeManifest {
+    /** Begins the labels by which Kubernetes shows the roles of a node. */
+    private static final String ROLE = "node-role.kubernetes.io/";
+
+    public static final String EDGE = ROLE + "edge";
+
+    /** Of a node that holds the authority beside another CNI, and is no connector. */
+    public static final String AUTHORITY = ROLE + "selvedge-authority";
+
+    /** The value of the connector's label for one that is a cloud agent, and holds no authority. */
+    public static final String AS_AGENT = "agent";
+
+    /** Of an edge that relays within its Communities when no connector is left. */
+    static final String RELAY = ROLE + "selvedge-relay";
+
+    /**
+     * Of a cloud agent that may join by its token. An edge has no label either when its kubelet
+     * first comes.
+     */
+    public static final String CLOUD_AGENT = ROLE + "cloud-agent";
+
+    /** Of an edge that is still FabEdge's: it gets no pod of ours. */
+    public static final String MIGRATION = "selvedge.io/migration";
+
+    static final String VXLAN = "projectcalico.org/IPv4VXLANTunnelAddr";
+    static final String VXLAN_V6 = "projectcalico.org/IPv6VXLANTunnelAddr";
+    private static final String IPIP = "projectcalico.org/IPv4IPIPTunnelAddr";
+    static final String INTERNAL = "InternalIP";
+    static final String SITE = "selvedge.io/site";
+    static final String ZONE = "topology.kubernetes.io/zone";
+    static final String REGION = "topology.kubernetes.io/region";
+    public static final String SUBNETS = "fabedge.io/subnets";
+    static final String PUBLIC_ADDRESSES = "fabedge.io/node-public-addresses";
+
+    private NodeManifest() {}
+
+    static Declaration read(YamlField document, Consumer<ManifestError> leftOut)
+            throws ManifestFault {
+        var metadata = document.get("metadata", "metadata: { name: edge1 }");
+        var nameField = metadata.get("name", "name: edge1");
+        String name = Literals.name(nameField);
+        var labels = texts(metadata, "labels");
+        var annotations = texts(metadata, "annotations");
+        var subnets = annotations.get(SUBNETS);
+        var podCidrs =
+                subnets == null ? podCidrs(document.find("spec")) : Literals.listedCidrs(subnets);
+        var publicAddresses = publicAddresses(annotations, leftOut);
+        var node =
+                new NodeIntent(
+                        name,
+                        uid(metadata),
+                        roles(labels),
+                        label(labels, SITE),
+                        label(labels, ZONE),
+                        label(labels, REGION),
+                        values(podCidrs),
+                        publicAddresses.addresses(),
+                        new TreeSet<>(),
+                        new CloudAccess(
+                                isDenied(labels.get(CloudAccess.LABEL)),
+                                new TreeSet<>(internalAddresses(document.find("status")))),
+                        publicAddresses.port());
+        var tunnels =
+                Stream.of(VXLAN, IPIP, VXLAN_V6)
+                        .flatMap(key -> Stream.ofNullable(annotations.get(key)))
+                        .map(Located::value)
+                        .toList();
+        boolean annotated = subnets != null && !podCidrs.isEmpty();
+        var marks =
+                new Declaration.Marks(
+                        labels.containsKey(AUTHORITY),
+                        annotated,
+                        annotated
+                                ? List.copyOf(values(podCidrs(document.find("spec"))))
+                                : List.of(),
+                        firstOfEachFamily(tunnels));
+        return new Declaration.OfNode(
+                node, nameField.place(), podCidrs, publicAddresses.hosts(), marks);
+    }
+
+    /** Whoever sets the label at all, and not to true, did not mean to leave it open. */
+    private static boolean isDenied(@Nullable Located<String> label) {
+        return label != null && !label.value().equals("true");
+    }
+
+    private static List<IpAddress> internalAddresses(@Nullable YamlField status)
+            throws ManifestFault {
+        var addresses = status == null ? null : status.find("addresses");
+        var texts = new ArrayList<String>();
+        for (var item : addresses == null ? List.<YamlField>of() : addresses.items()) {
+            var type = item.find("type");
+            var address = item.find("address");
+            if (type != null && address != null && type.text().equals(INTERNAL)) {
+                texts.add(address.text());
+            }
+        }
+        return firstOfEachFamily(texts);
+    }
+
+    private static List<IpAddress> firstOfEachFamily(List<String> texts) {
+        var byFamily = new TreeMap<Boolean, IpAddress>();
+        for (var text : texts) {
+            try {
+                var address = IpAddress.parse(text);
+                byFamily.putIfAbsent(address.isV6(), address);
+            } catch (IllegalArgumentException none) {
+                // Other programs write these, and no node is refused for what they do.
+            }
+        }
+        return List.copyOf(byFamily.values());
+    }
+
+    private static String uid(YamlField metadata) throws ManifestFault {
+        var uid = metadata.find("uid");
+        return uid == null ? "" : Literals.labelValue(new Located<>(uid.text(), uid.place()));
+    }
+
+    private static SortedSet<Role> roles(Map<String, Located<String>> labels) throws ManifestFault {
+        boolean edge = labels.containsKey(EDGE);
+        var connector = labels.get(IntentAssembly.CONNECTOR_LABEL);
+        if (!edge && connector == null) {
+            refuseMisspelled(labels);
+        }
+        var roles = new TreeSet<Role>();
+        boolean agent = connector != null && connector.value().equals(AS_AGENT);
+        roles.add(edge ? Role.EDGE : agent ? Role.AGENT : Role.CLOUD);
+        if (edge && labels.containsKey(RELAY)) {
+            roles.add(Role.RELAY);
+        }
+        if (connector != null) {
+            if (edge) {
+                throw new ManifestFault(
+                        connector
+                                .place()
+                                .error(
+                                        "stands beside " + EDGE,
+                                        "keep one: a connector is a node of the cloud"));
+            }
+            roles.add(Role.CONNECTOR);
+        }
+        return roles;
+    }
+
+    /** Kubernetes has roles that say nothing here; what is nearly an edge is none of those. */
+    private static void refuseMisspelled(Map<String, Located<String>> labels) throws ManifestFault {
+        for (var label : labels.entrySet()) {
+            var role = label.getKey().replace(ROLE, "").toLowerCase(Locale.ROOT);
+            if (label.getKey().startsWith(ROLE)
+                    && !DidYouMean.near(role, List.of("edge")).isEmpty()) {
+                throw new ManifestFault(
+                        label.getValue()
+                                .place()
+                                .error(
+                                        "is no role that Selvedge knows, and would leave this a cloud node",
+                                        DidYouMean.question(List.of(EDGE))));
+            }
+        }
+    }
+
+    /** None when an edge is to have its own from the Fabric's pools. */
+    private static List<Located<Cidr>> podCidrs(@Nullable YamlField spec) throws ManifestFault {
+        var one = spec == null ? null : spec.find("podCIDR");
+        var many = spec == null ? null : spec.find("podCIDRs");
+        if (one == null) {
+            return many == null ? List.of() : several(many);
+        }
+        var first = Literals.cidr(one);
+        if (many == null) {
+            return List.of(first);
+        }
+        var cidrs = several(many);
+        if (!cidrs.getFirst().value().equals(first.value())) {
+            throw one.fault(
+                    "differs from podCIDRs[0], " + cidrs.getFirst().value(), "remove podCIDR");
+        }
+        return cidrs;
+    }
+
+    private static List<Located<Cidr>> several(YamlField list) throws ManifestFault {
+        var cidrs = Literals.cidrs(list);
+        if (cidrs.isEmpty()) {
+            throw list.fault("is empty", "give the node a pod CIDR, as [10.244.1.0/24]");
+        }
+        return cidrs;
+    }
+
+    private static PublicAddresses publicAddresses(
+            Map<String, Located<String>> annotations, Consumer<ManifestError> leftOut)
+            throws ManifestFault {
+        var annotation = annotations.get(PUBLIC_ADDRESSES);
+        return PublicAddresses.of(annotation == null ? List.of() : List.of(annotation), leftOut);
+    }
+
+    private static Map<String, Located<String>> texts(YamlField metadata, String name)
+            throws ManifestFault {
+        var field = metadata.find(name);
+        return field == null ? Map.of() : field.texts();
+    }
+
+    private static String label(Map<String, Located<String>> labels, String key)
+            throws ManifestFault {
+        var label = labels.get(key);
+        return label == null ? "" : Literals.labelValue(label);
+    }
+
+    private static SortedSet<Cidr> values(List<Located<Cidr>> cidrs) {
+        var values = new TreeSet<Cidr>();
+        cidrs.forEach(cidr -> values.add(cidr.value()));
+        return values;
+    }
+}

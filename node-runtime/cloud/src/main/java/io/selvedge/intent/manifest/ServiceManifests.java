@@ -1,0 +1,314 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent.manifest;
+
+import io.selvedge.intent.Declaration;
+import io.selvedge.intent.Located;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.ServiceSpec.Condition;
+import io.selvedge.model.ServiceSpec.Distribution;
+import io.selvedge.model.ServiceSpec.Nearness;
+import io.selvedge.model.ServiceSpec.Pod;
+import io.selvedge.model.ServiceSpec.Port;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads a Kubernetes {@code Service} and {@code EndpointSlice}. Fields that say nothing to the
+ * fabric are passed over, so that what {@code kubectl get -o yaml} prints is a manifest.
+ */
+final class ServiceManifests {
+    /** The label by which a slice names its service. */
+    static final String SERVICE_NAME = "kubernetes.io/service-name";
+
+    static final String HEADLESS = "None";
+    private static final Set<String> PROTOCOLS = Set.of("TCP", "UDP", "SCTP");
+
+    /** The annotation that asks for the nearest pods, by these steps. */
+    static final String NEAREST = "selvedge.io/nearest";
+
+    /** FabEdge's label of a service that has names in the zone {@code global}. */
+    static final String GLOBAL = "fabedge.io/global-service";
+
+    private static final int AFFINITY_SECONDS = 10_800;
+    private static final int AFFINITY_SECONDS_MAX = 86_400;
+    private static final int PORT_MAX = 0xffff;
+
+    private ServiceManifests() {}
+
+    static Declaration cidrs(YamlField document) throws ManifestFault {
+        var name = document.get("metadata", "metadata: { name: ... }").get("name", "name: ...");
+        var cidrs =
+                document.get("spec", "spec: { cidrs: [10.96.0.0/16] }")
+                        .get("cidrs", "cidrs: [10.96.0.0/16]");
+        return new Declaration.OfServiceCidr(
+                Literals.name(name), name.place(), Literals.cidrs(cidrs));
+    }
+
+    static Declaration service(YamlField document) throws ManifestFault {
+        var metadata = document.get("metadata", "metadata: { namespace: shop, name: till }");
+        var name = metadata.get("name", "name: till");
+        var spec = document.get("spec", "spec: { clusterIP: 10.96.0.5, ports: [{ port: 80 }] }");
+        var ports = new TreeSet<Port>();
+        for (var port : items(spec, "ports")) {
+            var node = port.find("nodePort");
+            if (node != null && text(spec, "type").equals("ClusterIP")) {
+                throw node.fault(
+                        "a Service of type ClusterIP has none",
+                        "write type: NodePort, or take it away");
+            }
+            ports.add(port(port));
+        }
+        var addresses = clusterIps(spec);
+        var nearness = nearness(metadata);
+        var selector = new TreeMap<String, String>();
+        var labels = spec.find("selector");
+        if (labels != null) {
+            labels.texts().forEach((label, value) -> selector.put(label, value.value()));
+        }
+        var options =
+                new ServiceSpec.Options(
+                        selector,
+                        nearness,
+                        isLocal(spec, "internalTrafficPolicy"),
+                        isLocal(spec, "externalTrafficPolicy"),
+                        flag(spec, "publishNotReadyAddresses", false),
+                        text(spec, "type").equals("ExternalName")
+                                ? spec.get("externalName", "externalName: db.example.org").text()
+                                : "",
+                        isGlobal(metadata));
+        return new Declaration.OfService(
+                new ServiceSpec(
+                        ManifestObject.namespace(metadata),
+                        Literals.name(name),
+                        addresses.stream().map(Located::value).toList(),
+                        ports,
+                        affinitySeconds(spec),
+                        nearness.isEmpty() ? Distribution.EVEN : Distribution.NEAREST,
+                        new TreeSet<>(),
+                        options),
+                name.place(),
+                addresses,
+                // Kubernetes says to pass over what one does not know.
+                switch (text(spec, "trafficDistribution")) {
+                    case "PreferSameNode" -> Nearness.NODE;
+                    case "PreferSameZone", "PreferClose" -> Nearness.ZONE;
+                    default -> Nearness.ALL;
+                });
+    }
+
+    private static boolean isGlobal(YamlField metadata) throws ManifestFault {
+        var labels = metadata.find("labels");
+        return labels != null && text(labels, GLOBAL).equals("true");
+    }
+
+    private static List<Nearness> nearness(YamlField metadata) throws ManifestFault {
+        var annotations = metadata.find("annotations");
+        var field = annotations == null ? null : annotations.find(NEAREST);
+        var steps = new ArrayList<Nearness>();
+        if (field != null) {
+            for (var word :
+                    Stream.of(field.text().split(",", -1))
+                            .filter(each -> !each.isBlank())
+                            .toList()) {
+                steps.add(
+                        Stream.of(Nearness.values())
+                                .filter(step ->
+                                        step.toString().equals(word.strip())
+                                                && !steps.contains(step))
+                                .findFirst()
+                                .orElseThrow(() ->
+                                        field.fault(
+                                                "'%s' is no step of nearness, or stands twice"
+                                                        .formatted(word.strip()),
+                                                "write node,site,zone,region,all, or some of these")));
+            }
+        }
+        return steps;
+    }
+
+    private static boolean isLocal(YamlField spec, String policy) throws ManifestFault {
+        return switch (text(spec, policy)) {
+            case "", "Cluster" -> false;
+            case "Local" -> true;
+            default ->
+                    throw spec.get(policy, "")
+                            .fault("is no traffic policy", "write Cluster or Local");
+        };
+    }
+
+    /** None for a headless service, and for one that is but another name. */
+    private static List<Located<IpAddress>> clusterIps(YamlField spec) throws ManifestFault {
+        if (text(spec, "type").equals("ExternalName")) {
+            return List.of();
+        }
+        var several = items(spec, "clusterIPs");
+        var all =
+                several.isEmpty()
+                        ? List.of(spec.get("clusterIP", "clusterIP: 10.96.0.5, or None"))
+                        : several;
+        var addresses = new ArrayList<Located<IpAddress>>();
+        for (var field : all) {
+            if (field.text().equals(HEADLESS)) {
+                continue;
+            }
+            var address = Literals.address(new Located<>(field.text(), field.place()));
+            if (addresses.stream().anyMatch(other -> other.value().isV6() == address.isV6())) {
+                throw field.fault("is a second address of its family", "keep one of each");
+            }
+            addresses.add(new Located<>(address, field.place()));
+        }
+        return addresses;
+    }
+
+    private static Port port(YamlField item) throws ManifestFault {
+        var protocol = text(item, "protocol");
+        if (!protocol.isEmpty() && !PROTOCOLS.contains(protocol)) {
+            throw item.fault("'%s' is no protocol".formatted(protocol), "write TCP, UDP or SCTP");
+        }
+        int port = number(item.get("port", "port: 80"), PORT_MAX);
+        var target = item.find("targetPort");
+        var node = item.find("nodePort");
+        return new Port(
+                text(item, "name"),
+                protocol.isEmpty() ? "TCP" : protocol,
+                port,
+                target == null || target.isText() ? port : number(target, PORT_MAX),
+                node == null ? 0 : number(node, PORT_MAX));
+    }
+
+    private static int affinitySeconds(YamlField spec) throws ManifestFault {
+        var affinity = spec.find("sessionAffinity");
+        if (affinity == null || affinity.text().equals("None")) {
+            return 0;
+        }
+        if (!affinity.text().equals("ClientIP")) {
+            throw affinity.fault("is no affinity", "write ClientIP or None");
+        }
+        var config = spec.find("sessionAffinityConfig");
+        var client = config == null ? null : config.find("clientIP");
+        var seconds = client == null ? null : client.find("timeoutSeconds");
+        return seconds == null ? AFFINITY_SECONDS : number(seconds, AFFINITY_SECONDS_MAX);
+    }
+
+    /**
+     * Pods belong to their service whether they are ready or not: their nodes know better, and
+     * those of a node that is cut off are ready to all but the API server.
+     */
+    static Declaration endpoints(YamlField document) throws ManifestFault {
+        var metadata = document.get("metadata", "metadata: { namespace: shop, name: till-1 }");
+        var name = metadata.get("name", "name: till-1");
+        var namespace = ManifestObject.namespace(metadata);
+        var labels = metadata.find("labels");
+        var service = labels == null ? "" : text(labels, SERVICE_NAME);
+        return new Declaration.OfEndpoints(
+                namespace + "/" + Literals.name(name),
+                name.place(),
+                namespace + "/" + service,
+                targets(document),
+                pods(document));
+    }
+
+    private static SortedMap<String, Integer> targets(YamlField document) throws ManifestFault {
+        var targets = new TreeMap<String, Integer>();
+        for (var item : items(document, "ports")) {
+            var port = item.find("port");
+            if (port != null) {
+                targets.put(text(item, "name"), number(port, PORT_MAX));
+            }
+        }
+        return targets;
+    }
+
+    private static SortedMap<String, SortedSet<Pod>> pods(YamlField document) throws ManifestFault {
+        var pods = new TreeMap<String, SortedSet<Pod>>();
+        for (var endpoint :
+                text(document, "addressType").equals("FQDN")
+                        ? List.<YamlField>of()
+                        : items(document, "endpoints")) {
+            var target = endpoint.find("targetRef");
+            var name =
+                    target != null && text(target, "kind").equals("Pod")
+                            ? Literals.name(target.get("name", "name: till-0"))
+                            : "";
+            var node = text(endpoint, "nodeName");
+            // Kubernetes gives no meaning to any but the first.
+            var first =
+                    name.isEmpty() || node.isEmpty()
+                            ? endpoint.get("addresses", "addresses: [10.244.1.7]").items()
+                            : items(endpoint, "addresses");
+            var address = first.isEmpty() ? null : address(first.getFirst());
+            pods.computeIfAbsent(node, _ -> new TreeSet<>())
+                    .add(new Pod(null, name, address, traits(endpoint)));
+        }
+        return pods;
+    }
+
+    private static IpAddress address(YamlField field) throws ManifestFault {
+        var address = Literals.address(new Located<>(field.text(), field.place()));
+        if (!address.isOfUseToOthers()) {
+            throw field.fault(
+                    address + " is of the client's own machine or link",
+                    "write where the endpoint is");
+        }
+        return address;
+    }
+
+    private static ServiceSpec.Traits traits(YamlField endpoint) throws ManifestFault {
+        var conditions = endpoint.find("conditions");
+        var condition =
+                conditions == null || flag(conditions, "ready", true)
+                        ? Condition.READY
+                        : flag(conditions, "serving", true)
+                                        && flag(conditions, "terminating", false)
+                                ? Condition.DRAINING
+                                : Condition.UNREADY;
+        var hints = endpoint.find("hints");
+        return new ServiceSpec.Traits(
+                condition,
+                text(endpoint, "zone"),
+                text(endpoint, "hostname"),
+                names(hints, "forNodes"),
+                names(hints, "forZones"),
+                new TreeMap<>());
+    }
+
+    private static List<String> names(@Nullable YamlField hints, String kind) throws ManifestFault {
+        var names = new ArrayList<String>();
+        for (var hint : hints == null ? List.<YamlField>of() : items(hints, kind)) {
+            names.add(hint.get("name", "name: a").text());
+        }
+        return names;
+    }
+
+    private static boolean flag(YamlField of, String name, boolean absent) throws ManifestFault {
+        var field = of.find(name);
+        return field == null ? absent : field.flag();
+    }
+
+    private static List<YamlField> items(YamlField of, String name) throws ManifestFault {
+        var list = of.find(name);
+        return list == null ? List.of() : list.items();
+    }
+
+    private static String text(YamlField of, String name) throws ManifestFault {
+        var field = of.find(name);
+        return field == null ? "" : field.text();
+    }
+
+    private static int number(YamlField field, int max) throws ManifestFault {
+        int number = field.number();
+        if (number < 1 || number > max) {
+            throw field.fault(number + " is out of range", "write a number from 1 to " + max);
+        }
+        return number;
+    }
+}

@@ -1,0 +1,282 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent.manifest;
+
+import io.selvedge.intent.Located;
+import io.selvedge.intent.SourceLocation;
+import io.selvedge.model.DidYouMean;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SequencedMap;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.snakeyaml.engine.v2.api.DumpSettings;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+import org.snakeyaml.engine.v2.common.ScalarStyle;
+import org.snakeyaml.engine.v2.composer.Composer;
+import org.snakeyaml.engine.v2.exceptions.Mark;
+import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
+import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
+import org.snakeyaml.engine.v2.nodes.MappingNode;
+import org.snakeyaml.engine.v2.nodes.Node;
+import org.snakeyaml.engine.v2.nodes.ScalarNode;
+import org.snakeyaml.engine.v2.nodes.SequenceNode;
+import org.snakeyaml.engine.v2.nodes.Tag;
+import org.snakeyaml.engine.v2.parser.ParserImpl;
+import org.snakeyaml.engine.v2.representer.StandardRepresenter;
+import org.snakeyaml.engine.v2.scanner.StreamReader;
+
+/**
+ * A field of a YAML document: it knows its path from the top, and every fault of it names file,
+ * line, field and fix.
+ */
+public record YamlField(String file, String path, Node node) {
+    /** The longest file that people may write, in bytes. */
+    public static final int LENGTH_MAX = 4 << 20;
+
+    /** The fault of a file that is longer than what is read. */
+    public static ManifestFault tooLong(String file) {
+        return new ManifestFault(
+                new SourceLocation(file, 1, 1, "")
+                        .error(
+                                "is longer than %d MiB".formatted(LENGTH_MAX >> 20),
+                                "make several files of it"));
+    }
+
+    /** Takes a document. */
+    interface Reader {
+        void read(YamlField document) throws ManifestFault;
+    }
+
+    /**
+     * Gives the documents of a text but the empty ones, each when the former is done with: together
+     * they could be too large. JSON is read as the YAML that it is.
+     */
+    static void each(String file, String text, Reader reader) throws ManifestFault {
+        // In one piece: the time of a long word grows with the square of its pieces.
+        var settings =
+                LoadSettings.builder()
+                        .setLabel(file)
+                        .setBufferSize(text.length() + 1)
+                        .setCodePointLimit(Integer.MAX_VALUE)
+                        .setMaxAliasesForCollections(Integer.MAX_VALUE)
+                        .build();
+        var parser =
+                new ParserImpl(settings, new StreamReader(settings, text.replace("\uFEFF", "")));
+        var composer = new Composer(settings, new BoundedParser(parser));
+        try {
+            while (composer.hasNext()) {
+                var node = composer.next();
+                if (!node.getTag().equals(Tag.NULL)) {
+                    reader.read(new YamlField(file, "", node));
+                }
+            }
+        } catch (BoundedParser.Exceeded limit) {
+            throw new ManifestFault(
+                    placeOf(file, "", limit.getProblemMark())
+                            .error(
+                                    limit.getProblem(),
+                                    "make several documents of it, flat and without aliases"));
+        } catch (MarkedYamlEngineException syntax) {
+            throw notYaml(placeOf(file, "", syntax.getProblemMark()), syntax.getProblem());
+        } catch (YamlEngineException other) {
+            throw notYaml(new SourceLocation(file, 1, 1, ""), other.getMessage());
+        }
+    }
+
+    /** An object that was never a text: of mappings, lists and plain values. */
+    static YamlField of(String file, Map<String, ?> object) {
+        var plain = new StandardRepresenter(DumpSettings.builder().build());
+        return new YamlField(file, "", plain.represent(object));
+    }
+
+    public SourceLocation place() {
+        return placeOf(node, path);
+    }
+
+    public ManifestFault fault(String problem, String fix) {
+        return new ManifestFault(place().error(problem, fix));
+    }
+
+    /** The named field of this mapping; null when it is absent or null. */
+    public @Nullable YamlField find(String name) throws ManifestFault {
+        var found = fields().get(name);
+        return found == null || found.isNull() ? null : found;
+    }
+
+    public YamlField get(String name, String example) throws ManifestFault {
+        var found = find(name);
+        if (found == null) {
+            throw new ManifestFault(
+                    placeOf(node, child(name)).error("is missing", "add it, as " + example));
+        }
+        return found;
+    }
+
+    /** This mapping, in the order written; a key that stands twice is a fault. */
+    SequencedMap<String, YamlField> fields() throws ManifestFault {
+        if (!(node instanceof MappingNode mapping)) {
+            throw wrongType("a mapping");
+        }
+        var fields = new LinkedHashMap<String, YamlField>();
+        for (var entry : mapping.getValue()) {
+            if (!(entry.getKeyNode() instanceof ScalarNode key)) {
+                throw fault("has a key that is not text", "write the key as plain text");
+            }
+            String name = key.getValue();
+            var field = new YamlField(file, child(name), entry.getValueNode());
+            if (fields.put(name, field) != null) {
+                throw new ManifestFault(
+                        placeOf(key, child(name)).error("stands twice", "keep one of the two"));
+            }
+        }
+        return fields;
+    }
+
+    /** Refuses every field but these. */
+    YamlField only(Set<String> known) throws ManifestFault {
+        var others = others(known);
+        if (!others.isEmpty()) {
+            throw others.getFirst();
+        }
+        return this;
+    }
+
+    /** A fault for every field but these. */
+    public List<ManifestFault> others(Set<String> known) throws ManifestFault {
+        var others = new ArrayList<ManifestFault>();
+        for (var field : fields().entrySet()) {
+            if (!known.contains(field.getKey())) {
+                others.add(
+                        field.getValue()
+                                .fault("is not a field of this kind", fix(field.getKey(), known)));
+            }
+        }
+        return others;
+    }
+
+    private String fix(String unknown, Set<String> known) throws ManifestFault {
+        var missing = new TreeSet<>(known);
+        missing.removeAll(fields().keySet());
+        var near = DidYouMean.near(unknown, missing);
+        return near.isEmpty()
+                ? "remove it; known here: " + String.join(", ", new TreeSet<>(known))
+                : DidYouMean.question(near);
+    }
+
+    public List<YamlField> items() throws ManifestFault {
+        if (!(node instanceof SequenceNode sequence)) {
+            throw wrongType("a list");
+        }
+        var items = new ArrayList<YamlField>();
+        for (var item : sequence.getValue()) {
+            items.add(new YamlField(file, path + "[" + items.size() + "]", item));
+        }
+        return items;
+    }
+
+    public boolean isText() {
+        return node instanceof ScalarNode && node.getTag().equals(Tag.STR);
+    }
+
+    /** A field in the same place that says something else. */
+    YamlField as(String text) {
+        return new YamlField(
+                file,
+                path,
+                new ScalarNode(
+                        Tag.STR,
+                        true,
+                        text,
+                        ScalarStyle.PLAIN,
+                        node.getStartMark(),
+                        node.getEndMark()));
+    }
+
+    public String text() throws ManifestFault {
+        if (node instanceof ScalarNode scalar && scalar.getTag().equals(Tag.STR)) {
+            return scalar.getValue();
+        }
+        throw wrongType("text");
+    }
+
+    int number() throws ManifestFault {
+        if (node instanceof ScalarNode scalar && scalar.getTag().equals(Tag.INT)) {
+            try {
+                return Integer.parseInt(scalar.getValue());
+            } catch (NumberFormatException tooLarge) {
+                throw fault("'" + scalar.getValue() + "' is too large", "write a smaller one");
+            }
+        }
+        throw wrongType("a number");
+    }
+
+    public boolean flag() throws ManifestFault {
+        if (node instanceof ScalarNode scalar) {
+            if (scalar.getTag().equals(Tag.BOOL)) {
+                return Boolean.parseBoolean(scalar.getValue());
+            }
+            throw fault("'" + scalar.getValue() + "' is not a truth value", "write true or false");
+        }
+        throw wrongType("true or false");
+    }
+
+    /** A mapping of text to text, such as labels; as in Kubernetes, null is the empty text. */
+    Map<String, Located<String>> texts() throws ManifestFault {
+        var texts = new LinkedHashMap<String, Located<String>>();
+        for (var field : fields().entrySet()) {
+            var value = field.getValue();
+            String text = value.isNull() ? "" : value.text();
+            texts.put(field.getKey(), new Located<>(text, value.place()));
+        }
+        return texts;
+    }
+
+    private boolean isNull() {
+        return node.getTag().equals(Tag.NULL);
+    }
+
+    private ManifestFault wrongType(String wanted) {
+        String found =
+                switch (node) {
+                    case MappingNode _ -> "a mapping";
+                    case SequenceNode _ -> "a list";
+                    case ScalarNode scalar when scalar.getTag().equals(Tag.STR) -> "text";
+                    case ScalarNode scalar when isNull() -> "nothing";
+                    case ScalarNode scalar ->
+                            "'"
+                                    + scalar.getValue()
+                                    + (wanted.equals("text") ? "', which is not text" : "'");
+                    default -> "something else";
+                };
+        String fix = wanted.equals("text") ? "put it in quotes" : "write it as " + wanted;
+        return fault("must be " + wanted + " but is " + found, fix);
+    }
+
+    private String child(String name) {
+        if (name.indexOf('.') >= 0 || name.indexOf('/') >= 0) {
+            return path + "[\"" + name + "\"]";
+        }
+        return path.isEmpty() ? name : path + "." + name;
+    }
+
+    private SourceLocation placeOf(Node at, String field) {
+        return placeOf(file, field, at.getStartMark());
+    }
+
+    private static SourceLocation placeOf(String file, String field, Optional<Mark> mark) {
+        int line = mark.map(Mark::getLine).orElse(-1);
+        int column = mark.map(Mark::getColumn).orElse(-1);
+        return new SourceLocation(file, line + 1, column + 1, field);
+    }
+
+    private static ManifestFault notYaml(SourceLocation place, @Nullable String problem) {
+        var language = place.file().endsWith(".json") ? "JSON" : "YAML";
+        return new ManifestFault(
+                place.error("is not %s: %s".formatted(language, problem), "correct the syntax"));
+    }
+}

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.authority.files;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.selvedge.actors.persistence.JournalSettings;
+import io.selvedge.authority.files.AuthorityFolders.ClusterSource;
+import io.selvedge.kube.client.ApiAccess;
+import io.selvedge.intent.kubernetes.IntentKind;
+import io.selvedge.node.settings.NodeSettings;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.EnumSet;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What only cloud nodes read of their settings: defaults, and what is said when they are wrong. */
+class AuthoritySettingsTest {
+    private static final String LEAST =
+            "selvedge.node { name = cloud1, data-dir = /d, enrolment = /e }\n";
+
+    @TempDir private Path folder = Path.of("");
+
+    @Test
+    void referenceConfHasTheseDefaults() throws IOException {
+        assertThat(load(""))
+                .isEqualTo(
+                        new AuthoritySettings(
+                                new JournalSettings.H2(Path.of("/d/journal")),
+                                Path.of("/e/authority.key"),
+                                null));
+    }
+
+    @Test
+    void thePublishingNodeHasThreeFolders() throws IOException {
+        var settings = load("selvedge.node.intent { folder = /f, registrations = /r, state = /s }");
+        assertThat(settings.folders())
+                .isEqualTo(new AuthorityFolders(Path.of("/f"), Path.of("/r"), Path.of("/s")));
+        assertThat(settings.key()).isEqualTo(Path.of("/s/authority.key"));
+    }
+
+    @Test
+    void aClusterTakesThePlaceOfTheManifests() throws IOException {
+        var rest = "registrations = /r, state = /s }\n";
+        assertThat(load("selvedge.node.intent { kubernetes = /k, " + rest).folders())
+                .isEqualTo(
+                        new AuthorityFolders(
+                                Path.of("/s"),
+                                Path.of("/r"),
+                                Path.of("/s"),
+                                new ClusterSource(
+                                        new ApiAccess(Path.of("/k")),
+                                        EnumSet.allOf(IntentKind.class),
+                                        0.1)));
+        var less = "selvedge.node.authority.services = off\n";
+        var inPod =
+                load(less + "selvedge.node.intent { kubernetes = in-cluster, " + rest).folders();
+        assertThat(inPod)
+                .extracting(AuthorityFolders::cluster)
+                .isEqualTo(
+                        new ClusterSource(new ApiAccess(null), IntentKind.withoutServices(), 0.1));
+        assertThatThrownBy(
+                        () -> load("selvedge.node.intent { kubernetes = /k, folder = /f, " + rest))
+                .hasMessageContaining("keep one of the two");
+        assertThatThrownBy(() ->
+                        load(
+                                "selvedge.node.authority.removal-limit = 10\nselvedge.node.intent { kubernetes = /k, "
+                                        + rest))
+                .hasMessageContaining("removal-limit is 10.0: write a part, from 0 to 1");
+    }
+
+    @Test
+    void oneSettingMovesTheJournalToAServer() throws IOException {
+        var settings =
+                load(
+                        """
+                        selvedge.node.authority {
+                          journal = "postgresql://db.example.org/fabric?user=op"
+                          password-file = /etc/selvedge/journal.password
+                        }
+                        """);
+        assertThat(settings.journal())
+                .hasToString("postgresql://db.example.org:5432/fabric?user=op");
+    }
+
+    @Test
+    void whatIsWrongIsNamed() {
+        assertThatThrownBy(() -> load("selvedge.node.authority.journal = oracle"))
+                .hasMessageContaining("selvedge.node.authority.journal is 'oracle'");
+        assertThatThrownBy(() -> load("selvedge.node.intent { folder = /f }"))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining("intent.registrations");
+    }
+
+    private AuthoritySettings load(String text) throws IOException {
+        var file = Files.writeString(folder.resolve("node.conf"), LEAST + text);
+        return AuthoritySettings.of(NodeSettings.load(file));
+    }
+}

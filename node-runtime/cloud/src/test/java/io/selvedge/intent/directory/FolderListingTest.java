@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent.directory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class FolderListingTest {
+    private static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
+
+    @TempDir private Path folder;
+
+    /** Or it would be read anew every second until then. */
+    @Test
+    void aFileFromTheFutureIsAtRest() throws IOException {
+        assertThat(isRestless(NOW)).isTrue();
+        assertThat(isRestless(NOW.plusSeconds(2))).as("by a file server's clock").isTrue();
+        assertThat(isRestless(NOW.minus(Duration.ofHours(1)))).isFalse();
+        assertThat(isRestless(NOW.plus(Duration.ofDays(365)))).isFalse();
+    }
+
+    private boolean isRestless(Instant written) throws IOException {
+        var file = folder.resolve("all.yaml");
+        Files.writeString(file, "kind: Fabric");
+        Files.setLastModifiedTime(file, FileTime.from(written));
+        Files.setLastModifiedTime(folder, FileTime.from(Instant.EPOCH));
+        return FolderListing.of(folder, _ -> true).changedWithin(Duration.ofSeconds(1), NOW);
+    }
+}

@@ -1,0 +1,444 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.intent.Declaration;
+import io.selvedge.intent.Declared;
+import io.selvedge.intent.manifest.ManifestReader;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** What an API server may say, and what is wanted then. */
+class IntentCacheTest {
+    private static final Pattern CONFIRMATION = Pattern.compile("confirm-removal=([0-9a-f]{8})");
+
+    private Instant now = Instant.parse("2026-12-20T12:00:00Z");
+    private IntentCache known = knowing(0);
+
+    /** One whose earlier life ended at a version of the server, with these nodes. */
+    private static IntentCache knowing(long version, CachedObject... before) {
+        return new IntentCache(
+                EnumSet.allOf(IntentKind.class),
+                Stream.of(before).flatMap(each -> each.declared().declarations().stream()).toList(),
+                version,
+                () -> new RemovalLimit(0.1, Duration.ofMinutes(1)));
+    }
+
+    @Test
+    void nothingIsWantedBeforeAllWasListed() {
+        known.take(IntentKind.NODE, list(5, nodes(1, 2)), now);
+        known.take(IntentKind.FABRIC, list(5), now);
+
+        assertThat(known.declared()).isInstanceOf(Declared.Unreadable.class);
+    }
+
+    @Test
+    void newsCountAsTheyCome() {
+        begin(10, 3);
+        known.take(IntentKind.NODE, new WatchUpdate.Changed(node(4, 11)), now);
+        known.take(IntentKind.NODE, new WatchUpdate.Deleted("node1", 12), now);
+        known.take(IntentKind.NODE, new WatchUpdate.AsOf(20), now);
+        pass(Duration.ofSeconds(1));
+
+        assertThat(wanted()).containsExactly("node2", "node3", "node4");
+        assertThat(errors()).isEmpty();
+        assertThat(known.version(IntentKind.NODE)).isEqualTo(20);
+    }
+
+    @Test
+    void whatWasMissedIsInTheNextList() {
+        begin(10, 20);
+        known.take(IntentKind.NODE, list(90, nodes(2, 20)), now);
+
+        assertThat(wanted()).hasSize(19).doesNotContain("node1");
+        assertThat(errors()).isEmpty();
+    }
+
+    @Test
+    void manyThatAreGoneAtOnceStayUntilSomebodyConfirms() {
+        begin(10, 20);
+        known.take(IntentKind.NODE, list(90, nodes(4, 20)), now);
+
+        assertThat(stays()).containsExactly("node1", "node2", "node3");
+        assertThat(errors())
+                .singleElement()
+                .asString()
+                .startsWith(
+                        "nodes: 3 of 20 are gone at once, and stay as they were: node1, node2,");
+
+        confirm(errors().getFirst(), 91);
+        assertThat(stays()).isEmpty();
+        assertThat(wanted()).hasSize(17);
+    }
+
+    @Test
+    void anOldConfirmationIsNoneForOthers() {
+        begin(10, 20);
+        known.take(IntentKind.NODE, list(90, nodes(4, 20)), now);
+        var old = errors().getFirst();
+        known.take(IntentKind.NODE, list(95, nodes(7, 20)), now.plusSeconds(5));
+        confirm(old, 96);
+
+        assertThat(stays()).hasSize(6);
+    }
+
+    @Test
+    void manyThatAreDeletedOneAfterTheOtherStayToo() {
+        begin(10, 20);
+        for (int i = 1; i <= 5; i++) {
+            known.take(IntentKind.NODE, new WatchUpdate.Deleted("node" + i, 10 + i), now);
+            pass(Duration.ofMillis(900));
+            assertThat(wanted()).hasSize(20);
+        }
+        pass(Duration.ofMillis(100));
+        assertThat(stays()).containsExactly("node1", "node2", "node3", "node4", "node5");
+    }
+
+    @Test
+    void oneByOneTheyAreManyToo() {
+        begin(10, 20);
+        for (int i = 1; i <= 5; i++) {
+            known.take(IntentKind.NODE, new WatchUpdate.Deleted("node" + i, 10 + i), now);
+            pass(Duration.ofSeconds(2));
+        }
+        assertThat(stays()).containsExactly("node3", "node4", "node5");
+
+        pass(Duration.ofMinutes(2));
+        known.take(IntentKind.NODE, new WatchUpdate.Deleted("node6", 20), now);
+        pass(Duration.ofSeconds(1));
+        assertThat(stays()).hasSize(3);
+        assertThat(wanted()).doesNotContain("node6");
+    }
+
+    @Test
+    void whoIsDeletedGoesThoughOthersComeAndGoAllTheTime() {
+        begin(10, 20);
+        known.take(IntentKind.NODE, new WatchUpdate.Deleted("node1", 11), now);
+        for (int i = 12; i < 36; i += 2) {
+            known.take(IntentKind.NODE, new WatchUpdate.Changed(node(30, i)), now);
+            known.take(IntentKind.NODE, new WatchUpdate.Deleted("node30", i + 1), now);
+            pass(Duration.ofMillis(900));
+        }
+        assertThat(wanted()).doesNotContain("node1");
+        assertThat(errors()).isEmpty();
+    }
+
+    @Test
+    void whoComesBackIsInDoubtNoMore() {
+        begin(10, 20);
+        known.take(IntentKind.NODE, list(90, nodes(4, 20)), now);
+        known.take(IntentKind.NODE, new WatchUpdate.Changed(node(1, 91)), now);
+
+        assertThat(stays()).containsExactly("node2", "node3");
+        assertThat(wanted()).contains("node1");
+    }
+
+    @Test
+    void anEmptyListEndsNothing() {
+        begin(10, 1);
+        known.take(IntentKind.NODE, list(90), now);
+
+        assertThat(stays()).containsExactly("node1");
+    }
+
+    @Test
+    void aServerThatForgotChangesNothing() {
+        begin(100, 3);
+        known.take(IntentKind.NODE, new WatchUpdate.Changed(node(2, 150, "10.244.99.0/24")), now);
+        known.take(IntentKind.NODE, new WatchUpdate.Changed(node(4, 160)), now);
+
+        var backup = List.of(node(1, 100), node(2, 100), node(3, 100));
+        known.take(IntentKind.NODE, new WatchUpdate.Complete(120, backup), now);
+        assertThat(stays()).containsExactly("node2", "node4");
+        assertThat(errors())
+                .singleElement()
+                .asString()
+                .startsWith("nodes: the API server knows less than before");
+
+        // As its kubelet touches it.
+        known.take(IntentKind.NODE, new WatchUpdate.Changed(node(2, 124)), now);
+        known.take(IntentKind.NODE, new WatchUpdate.Complete(125, backup), now);
+        assertThat(stays()).containsExactly("node2", "node4");
+
+        known.take(IntentKind.NODE, new WatchUpdate.Changed(node(2, 130, "10.244.99.0/24")), now);
+        known.take(IntentKind.NODE, new WatchUpdate.Changed(node(4, 131)), now);
+        assertThat(stays()).isEmpty();
+        assertThat(wanted()).containsExactly("node1", "node2", "node3", "node4");
+    }
+
+    /** Its versions are above ours again by the time we ask, or were raised by who restored it. */
+    @Test
+    void aServerThatForgotIsKnownByWhatItHas() {
+        for (long version : List.of(155L, 1_000_000_100L)) {
+            known = knowing(0);
+            begin(100, 20);
+            known.take(IntentKind.NODE, new WatchUpdate.Changed(node(21, 150)), now);
+            if (version < 1000) {
+                known.take(IntentKind.NODE, new WatchUpdate.Changed(node(1, 151)), now);
+            }
+
+            known.take(IntentKind.NODE, list(version, nodes(1, 20)), now);
+            assertThat(stays()).contains("node21");
+        }
+    }
+
+    @Test
+    void whoWasDeletedDoesNotComeBackWithABackup() {
+        for (long version : List.of(12L, 140L, 1_000_000_100L)) {
+            known = knowing(0);
+            begin(10, 20);
+            known.take(IntentKind.NODE, new WatchUpdate.Deleted("node1", 130), now);
+            known.take(IntentKind.NODE, new WatchUpdate.Deleted("node2", 131), now);
+            pass(Duration.ofSeconds(1));
+            assertThat(wanted()).hasSize(18);
+
+            known.take(IntentKind.NODE, list(version, nodes(1, 20)), now);
+            known.take(IntentKind.NODE, list(version + 1, nodes(1, 20)), now);
+            assertThat(stays()).containsExactly("node1", "node2");
+            assertThat(wanted()).hasSize(18);
+            var error = errors().getFirst();
+            assertThat(error).startsWith("nodes: the API server has what it had not before");
+
+            known.take(IntentKind.NODE, new WatchUpdate.Deleted("node1", version + 2), now);
+            assertThat(stays()).containsExactly("node2");
+            confirm(errors().getFirst(), version + 3);
+            assertThat(wanted()).hasSize(19).contains("node2");
+        }
+    }
+
+    @Test
+    void whatCountedBeforeARestartIsMissedToo() {
+        known = knowing(0, nodes(1, 20));
+        begin(10, 15);
+
+        assertThat(stays()).containsExactly("node16", "node17", "node18", "node19", "node20");
+    }
+
+    @Test
+    void anOldConfirmationIsNoneAfterARestart() {
+        known = knowing(0, nodes(1, 20));
+        begin(10, 15);
+        var old = errors().getFirst();
+        known = knowing(0, nodes(1, 20));
+        begin(90, 15);
+        confirm(old, 91);
+
+        assertThat(stays()).hasSize(5);
+    }
+
+    @Test
+    void aServerThatForgotWhileNobodyFollowedItChangesNothing() {
+        var before = new ArrayList<>(List.of(nodes(1, 20)));
+        before.set(1, node(2, 1, "10.244.99.0/24"));
+        before.add(fabric(1, ""));
+        known = knowing(100, before.toArray(CachedObject[]::new));
+        known.take(IntentKind.FABRIC, list(50, fabric(1, "")), now);
+        known.take(IntentKind.NODE, list(50, nodes(2, 21)), now);
+        listOthers(50);
+
+        assertThat(stays()).containsExactly("node1", "node2", "node21");
+        assertThat(known.isCertain()).isFalse();
+    }
+
+    /** Namespaces come and go with all that they hold; a list without any is still no news. */
+    @Test
+    void servicesGoTogetherAndAtOnceButNotAll() {
+        begin(10, 1);
+        known.take(IntentKind.SERVICE, list(11, services(1, 20)), now);
+        for (int i = 1; i <= 9; i++) {
+            known.take(IntentKind.SERVICE, new WatchUpdate.Deleted("shop/till" + i, 11 + i), now);
+        }
+        assertThat(whole().declarations()).hasSize(2 + 11);
+
+        known.take(IntentKind.SERVICE, list(90, services(18, 20)), now);
+        assertThat(whole().declarations()).hasSize(2 + 3);
+        assertThat(errors()).isEmpty();
+
+        known.take(IntentKind.SERVICE, list(91), now);
+        assertThat(whole().declarations()).hasSize(2 + 3);
+        assertThat(errors()).isEmpty();
+    }
+
+    @Test
+    void servicesThatAServerForgotStayUnderOneNumberWhileOthersComeAndGo() {
+        known.take(IntentKind.SERVICE, list(90, services(1, 20)), now);
+        begin(100, 3);
+        known.take(IntentKind.SERVICE, new WatchUpdate.AsOf(150), now);
+        known.take(IntentKind.NODE, new WatchUpdate.Changed(node(4, 160)), now);
+
+        known.take(IntentKind.NODE, list(120, nodes(1, 3)), now);
+        known.take(IntentKind.SERVICE, list(120, services(3, 22)), now);
+        assertThat(errors())
+                .anyMatch(error -> error.contains("stay as they were: shop/till1, shop/till2;"))
+                .anyMatch(error -> error.contains("do not count: shop/till21, shop/till22;"));
+
+        var before = errors().getFirst();
+        known.take(IntentKind.SERVICE, new WatchUpdate.Deleted("shop/till21", 121), now);
+        confirm(before, 122);
+        assertThat(errors()).isEmpty();
+        assertThat(whole().declarations()).hasSize(1 + 3 + 19);
+    }
+
+    @Test
+    void whatMayNotBeListedStaysAsItWas() {
+        begin(10, 1);
+        known.take(IntentKind.SERVICE, list(11, services(1, 2)), now);
+        known.take(IntentKind.SERVICE, new WatchUpdate.Denied(), now);
+        assertThat(whole().declarations()).hasSize(2 + 2);
+        assertThat(errors())
+                .containsExactly(
+                        "services: the right to list and watch services is missing, so these stay"
+                                + " as they were; 'kubectl apply -f deploy/chart/rbac' gives it");
+
+        known.take(IntentKind.SERVICE, list(12, services(1, 1)), now);
+        assertThat(whole().declarations()).hasSize(2 + 1);
+        assertThat(errors()).isEmpty();
+    }
+
+    private static CachedObject[] services(int first, int last) {
+        return IntStream.rangeClosed(first, last)
+                .mapToObj(i ->
+                        served(
+                                "shop/till" + i,
+                                11,
+                                "",
+                                Map.of(
+                                        "apiVersion",
+                                        "v1",
+                                        "kind",
+                                        "Service",
+                                        "metadata",
+                                        Map.of("name", "till" + i, "namespace", "shop"),
+                                        "spec",
+                                        Map.of("clusterIP", "10.96.0." + i))))
+                .toArray(CachedObject[]::new);
+    }
+
+    /** A cluster with a Fabric and so many nodes. */
+    private void begin(long version, int nodes) {
+        known.take(IntentKind.FABRIC, list(version, fabric(version, "")), now);
+        known.take(IntentKind.NODE, list(version, nodes(1, nodes)), now);
+        listOthers(version);
+    }
+
+    private void listOthers(long version) {
+        EnumSet.complementOf(EnumSet.of(IntentKind.FABRIC, IntentKind.NODE))
+                .forEach(kind -> known.take(kind, list(version), now));
+    }
+
+    private void pass(Duration time) {
+        now = now.plus(time);
+        known.settle(now);
+    }
+
+    private void confirm(String error, long version) {
+        var number = CONFIRMATION.matcher(error);
+        assertThat(number.find()).isTrue();
+        known.take(
+                IntentKind.FABRIC, new WatchUpdate.Changed(fabric(version, number.group(1))), now);
+    }
+
+    private Declared.Whole whole() {
+        return (Declared.Whole) known.declared();
+    }
+
+    private List<String> wanted() {
+        return whole().declarations().stream()
+                .filter(Declaration.OfNode.class::isInstance)
+                .map(declaration -> ((Declaration.OfNode) declaration).node().name())
+                .toList();
+    }
+
+    /** Nodes that are refused, so that the assembly keeps them as they were. */
+    private List<String> stays() {
+        return whole().rejections().stream()
+                .map(rejection -> rejection.key().replace("Node ", ""))
+                .sorted(Comparator.comparingInt(IntentCacheTest::number))
+                .toList();
+    }
+
+    private static int number(String node) {
+        return Integer.parseInt(node.substring("node".length()));
+    }
+
+    private List<String> errors() {
+        var errors = new TreeSet<String>();
+        whole().rejections().forEach(rejection -> errors.add(rejection.error().toString()));
+        return new ArrayList<>(errors);
+    }
+
+    private static WatchUpdate.Complete list(long version, CachedObject... objects) {
+        return new WatchUpdate.Complete(version, List.of(objects));
+    }
+
+    private static CachedObject[] nodes(int first, int last) {
+        return IntStream.rangeClosed(first, last)
+                .mapToObj(i -> node(i, 1))
+                .toArray(CachedObject[]::new);
+    }
+
+    private static CachedObject node(int number, long version) {
+        return node(number, version, "10.244.%d.0/24".formatted(number));
+    }
+
+    private static CachedObject node(int number, long version, String podCidr) {
+        var name = "node" + number;
+        return served(
+                name,
+                version,
+                "",
+                Map.of(
+                        "apiVersion",
+                        "v1",
+                        "kind",
+                        "Node",
+                        "metadata",
+                        Map.of("name", name),
+                        "spec",
+                        Map.of("podCIDRs", List.of(podCidr))));
+    }
+
+    private static CachedObject fabric(long version, String confirmed) {
+        return served(
+                "beijing",
+                version,
+                confirmed,
+                Map.of(
+                        "apiVersion",
+                        "selvedge.io/v1alpha1",
+                        "kind",
+                        "Fabric",
+                        "metadata",
+                        Map.of("name", "beijing"),
+                        "spec",
+                        Map.of(
+                                "clusterCIDRs", List.of("10.244.0.0/16"),
+                                "serviceCIDRs", List.of("10.96.0.0/16"),
+                                "connectors",
+                                        Stream.of("192.0.2.1")
+                                                .map(address ->
+                                                        Map.of(
+                                                                "node",
+                                                                "node1",
+                                                                "publicAddresses",
+                                                                List.of(address)))
+                                                .toList())));
+    }
+
+    private static CachedObject served(
+            String name, long version, String confirmed, Map<String, ?> manifest) {
+        return new CachedObject(name, version, ManifestReader.read(name, manifest), confirmed);
+    }
+}

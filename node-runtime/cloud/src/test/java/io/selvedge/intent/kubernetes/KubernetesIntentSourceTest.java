@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent.kubernetes;
+
+import io.selvedge.kube.client.ApiAccess;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import io.selvedge.intent.Declared;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What a real API server seldom does: this one has no objects, and takes its time. */
+class KubernetesIntentSourceTest {
+    private static final String LIST =
+            """
+            {"apiVersion": "v1", "kind": "List", "metadata": {"resourceVersion": "7"}, "items": []}
+            """;
+    private static final String BOOKMARK =
+            """
+            {"type": "BOOKMARK", "object": {"apiVersion": "v1", "kind": "Node", "metadata": {"resourceVersion": "7"}}}
+            """;
+
+    private final List<Declared> heard = new CopyOnWriteArrayList<>();
+    private final AtomicInteger lists = new AtomicInteger();
+    private final AtomicInteger beats = new AtomicInteger();
+    private final CountDownLatch over = new CountDownLatch(1);
+    private final HttpServer server;
+    private volatile Duration slowness = Duration.ZERO;
+    private volatile String denied = "none";
+    private volatile int refusal = 403;
+    @TempDir private Path folder = Path.of("");
+
+    KubernetesIntentSourceTest() throws IOException {
+        server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    }
+
+    @BeforeEach
+    void start() {
+        server.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
+        server.createContext("/", this::answer);
+        server.start();
+    }
+
+    @AfterEach
+    void stop() {
+        over.countDown();
+        server.stop(0);
+    }
+
+    private void answer(HttpExchange exchange) throws IOException {
+        var query = List.of(exchange.getRequestURI().getQuery().split("&"));
+        boolean watches = query.contains("watch=true");
+        try (exchange) {
+            if (query.contains("limit=1")) {
+                beats.incrementAndGet();
+                over.await(slowness.toMillis(), TimeUnit.MILLISECONDS);
+            } else if (!watches) {
+                lists.incrementAndGet();
+            }
+            if (exchange.getRequestURI().getPath().endsWith(denied)) {
+                exchange.sendResponseHeaders(refusal, -1);
+                return;
+            }
+            exchange.sendResponseHeaders(200, 0);
+            var body = exchange.getResponseBody();
+            body.write((watches ? BOOKMARK : LIST).getBytes(StandardCharsets.UTF_8));
+            body.flush();
+            if (watches) {
+                over.await();
+            }
+        } catch (InterruptedException stopped) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private KubernetesIntentSource source() throws IOException {
+        var kubeconfig =
+                Files.writeString(
+                        folder.resolve("kubeconfig"),
+                        """
+                        apiVersion: v1
+                        kind: Config
+                        clusters: [{ name: test, cluster: { server: "http://127.0.0.1:%d" } }]
+                        users: [{ name: user, user: { token: none } }]
+                        contexts: [{ name: test, context: { cluster: test, user: user } }]
+                        current-context: test
+                        """
+                                .formatted(server.getAddress().getPort()));
+        return new KubernetesIntentSource(
+                new ApiAccess(kubeconfig),
+                EnumSet.allOf(IntentKind.class),
+                List.of(),
+                version(),
+                0.1,
+                ObjectListener.NOBODY);
+    }
+
+    private ClusterVersionFile version() {
+        return new ClusterVersionFile(folder.resolve("version"));
+    }
+
+    @Test
+    void anErrorDoesNotEndIt() throws IOException {
+        try (var source = source()) {
+            source.start(now -> {
+                heard.add(now);
+                if (heard.size() == 1) {
+                    throw new StackOverflowError("as of an object that is nested too deeply");
+                }
+            });
+            await().atMost(Duration.ofSeconds(20)).until(() -> heard.size() == 2);
+        }
+        assertThat(heard).allMatch(Declared.Whole.class::isInstance);
+    }
+
+    @Test
+    void whoIsSlowIsNotSilent() throws IOException {
+        slowness = Duration.ofSeconds(8);
+        try (var source = source()) {
+            source.start(heard::add);
+            await().atMost(Duration.ofSeconds(40)).until(() -> beats.get() == 2);
+        }
+        assertThat(lists).hasValue(IntentKind.values().length);
+        assertThat(heard).hasSize(1);
+    }
+
+    /** As after an update whose rights nobody applied. */
+    @Test
+    void oneMissingRightStopsNothingElse() throws IOException {
+        denied = "/clusters";
+        try (var source = source()) {
+            source.start(heard::add);
+            await().atMost(Duration.ofSeconds(20)).until(() -> !heard.isEmpty());
+        }
+        assertThat(heard.getFirst())
+                .isInstanceOf(Declared.Whole.class)
+                .asString()
+                .contains("the right to list and watch clusters.fabedge.io is missing");
+    }
+
+    @Test
+    void itKeepsHowFarTheServerHadCome() throws IOException {
+        try (var source = source()) {
+            source.start(heard::add);
+            await().atMost(Duration.ofSeconds(20)).until(() -> version().read() == 7);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {410, 429, 500})
+    void aListThatFailsIsNotEmptyAndIsAskedForAgain(int code) throws IOException {
+        refusal = code;
+        denied = "clusters";
+        try (var source = source()) {
+            source.start(heard::add);
+            await().atMost(Duration.ofMinutes(1)).until(() -> !heard.isEmpty());
+            assertThat(heard).allMatch(Declared.Unreadable.class::isInstance);
+
+            denied = "none";
+            await().atMost(Duration.ofMinutes(1))
+                    .until(() -> heard.getLast() instanceof Declared.Whole);
+        }
+    }
+}

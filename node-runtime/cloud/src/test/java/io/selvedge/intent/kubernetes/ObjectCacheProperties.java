@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.intent.Declared;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+
+/** Whatever is missed, a follower ends with what the server has, and never with less meanwhile. */
+class ObjectCacheProperties {
+    private static final int STEPS = 200;
+    private static final int NAMES = 12;
+    private static final Declared.Whole NOTHING = new Declared.Whole(List.of(), List.of());
+
+    /** A server, and one who hears of it as long as the connection stands. */
+    private static final class Story {
+        private final Random random;
+        private final TreeMap<String, Long> server = new TreeMap<>();
+        private final ObjectCache known =
+                new ObjectCache(Map.of(), 0, new RemovalLimit(0, Duration.ofSeconds(1)));
+        private Instant now = Instant.EPOCH;
+        private long version = 1;
+        private boolean connected;
+
+        Story(long seed) {
+            random = new Random(seed);
+            // One that stays, as a list without any would be held for a mistake.
+            server.put("always", version);
+            list();
+        }
+
+        void step() {
+            now = now.plusSeconds(5);
+            known.settle(now);
+            version++;
+            var name = "node" + random.nextInt(NAMES);
+            switch (random.nextInt(6)) {
+                case 0 -> connected = false;
+                case 1 -> list();
+                case 2, 3 -> remove(name);
+                default -> {
+                    server.put(name, version);
+                    tell(new WatchUpdate.Changed(object(name)));
+                }
+            }
+        }
+
+        /** No more than one while nobody hears of it, so that nobody has to confirm. */
+        private void remove(String name) {
+            long missed =
+                    known.objects().keySet().stream()
+                            .filter(each -> !server.containsKey(each))
+                            .count();
+            if ((connected || missed == 0) && server.remove(name) != null) {
+                tell(new WatchUpdate.Deleted(name, version));
+            }
+        }
+
+        private void tell(WatchUpdate news) {
+            if (connected) {
+                known.take(news, now);
+            }
+        }
+
+        void list() {
+            now = now.plusSeconds(5);
+            var objects = server.keySet().stream().map(this::object).toList();
+            known.take(new WatchUpdate.Complete(version, objects), now);
+            connected = true;
+        }
+
+        private CachedObject object(String name) {
+            return new CachedObject(name, server.getOrDefault(name, 0L), NOTHING, "");
+        }
+    }
+
+    @Property(tries = 300)
+    void aFollowerEndsWithWhatTheServerHas(@ForAll long seed) {
+        var story = new Story(seed);
+        for (int i = 0; i < STEPS; i++) {
+            story.step();
+        }
+        story.list();
+
+        assertThat(story.known.objects().keySet()).isEqualTo(story.server.keySet());
+        assertThat(story.known.objects())
+                .allSatisfy((name, object) -> {
+                    assertThat(object.doubt()).isNull();
+                    assertThat(object.version()).isEqualTo(story.server.get(name));
+                });
+        assertThat(story.known.version()).isEqualTo(story.version);
+    }
+}

@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent.manifest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.intent.Declaration;
+import io.selvedge.intent.IntentAssembly;
+import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.LastGood;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudAccess;
+import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.Intent;
+import io.selvedge.model.Role;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What manifests make of a cloud that has a CNI of its own (N2, N13, N18). */
+class CloudAssemblyTest {
+
+    private static final String EDGE = "node-role.kubernetes.io/edge: ''";
+
+    @Test
+    void besideFlannelNodesKeepTheirCidrsAndFewHoldTheAuthority() throws IOException {
+        var intent =
+                read(
+                                "flannel",
+                                node(
+                                        "more",
+                                        NodeManifest.AUTHORITY + ": ''",
+                                        "10.244.3.0/24",
+                                        "10.99.1.4"))
+                        .intent();
+        assertThat(of(intent, "cloud2").roles()).containsExactly(Role.AGENT);
+        assertThat(of(intent, "more").roles()).containsExactly(Role.CLOUD);
+        assertThat(cloud(intent).pods()).hasToString("[10.244.0.0/24, 10.244.2.0/23]");
+        assertThat(cloud(intent).hosts())
+                .hasToString("{10.99.1.2=10.244.0.1, 10.99.1.3=10.244.2.1, 10.99.1.4=10.244.3.1}");
+    }
+
+    @Test
+    void besideFlannelNoAnnotationTakesWhatKubernetesMayGiveAnother() throws IOException {
+        var edge =
+                node("edge2", EDGE, "10.244.3.0/24", "192.168.1.1")
+                        .replace(
+                                "labels",
+                                "annotations: { fabedge.io/subnets: 10.244.128.0/17 }, labels");
+        assertThat(of(read("flannel", edge).intent(), "edge2").podCidrs())
+                .hasToString("[10.244.3.0/24]");
+    }
+
+    @Test
+    void besideCalicoWhatKubernetesGivesCountsForNobody() throws IOException {
+        var read =
+                read(
+                        "calico",
+                        node("edge2", EDGE, "10.244.7.0/24", "192.168.1.1")
+                                + node("new", "", "10.244.8.0/24", "10.99.1.9"));
+        assertThat(of(read.intent(), "edge2").podCidrs()).isEmpty();
+        assertThat(of(read.intent(), "cloud2").podCidrs()).hasToString("[10.244.9.128/32]");
+        assertThat(cloud(read.intent()).pods()).hasToString("[10.244.0.0/16]");
+        assertThat(read.errors())
+                .singleElement()
+                .asString()
+                .contains("Node new has no address in Calico's overlay");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "192.168.50.12, 1",
+        "192.168.50.11, 0",
+        "10.99.1.77, 0",
+        "203.0.113.5, 0",
+        "nonsense, 0",
+        "\"\", 0"
+    })
+    void anEdgeIsReachedByNoAddressThatMayBeAnothers(String address, int granted)
+            throws IOException {
+        var intent = read("flannel", node("edge2", EDGE, "10.244.3.0/24", address)).intent();
+        assertThat(of(intent, "edge2").cloudAccess().addresses()).hasSize(granted);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, true", "no, true", "true, false"})
+    void aLabelClosesAnEdge(String value, boolean denied) throws IOException {
+        var intent =
+                read(
+                                "flannel",
+                                node(
+                                        "edge2",
+                                        "%s, %s: '%s'".formatted(EDGE, CloudAccess.LABEL, value),
+                                        "10.244.3.0/24",
+                                        "192.168.1.1"))
+                        .intent();
+        assertThat(of(intent, "edge2").cloudAccess().denied()).isEqualTo(denied);
+    }
+
+    @Test
+    void aCloudThatOutgrowsTheSettingsLosesAddressesBeforePods() throws IOException {
+        var more =
+                IntStream.range(0, 1_000)
+                        .mapToObj(i ->
+                                node(
+                                        "n" + i,
+                                        "",
+                                        Cidr.parse("10.244.128.0/17").block(28, 2L * i).toString(),
+                                        Cidr.parse("10.99.1.0/24")
+                                                .address(i < 200 ? 10 + i : 0)
+                                                .toString()))
+                        .collect(Collectors.joining());
+        var read = read("flannel", more);
+        assertThat(read.errors())
+                .singleElement()
+                .asString()
+                .contains("more than edges can be told");
+        assertThat(cloud(read.intent()).pods()).hasSize(1_002);
+    }
+
+    /** Also holds that what is kept as the last good says the same. */
+    private static IntentResult.Loaded read(String example, String more) throws IOException {
+        var folder = Path.of("../../examples", example);
+        var declared =
+                ManifestReader.read(
+                        "all.yaml",
+                        Files.readString(folder.resolve("fabric.yaml"))
+                                + "---\n"
+                                + Files.readString(folder.resolve("nodes.yaml"))
+                                + more);
+        assertThat(
+                        ManifestReader.read(
+                                        "again.yaml", ManifestWriter.text(declared.declarations()))
+                                .declarations())
+                .map(Declaration::content)
+                .isEqualTo(declared.declarations().stream().map(Declaration::content).toList());
+        return (IntentResult.Loaded) IntentAssembly.assemble("intent", declared, LastGood.NOTHING);
+    }
+
+    private static String node(String name, String labels, String pods, String address) {
+        return
+"""
+---
+apiVersion: v1
+kind: Node
+metadata: { name: %s, labels: { %s } }
+spec: { podCIDR: %s }
+status: { addresses: [{ type: InternalIP, address: %s }] }
+"""
+                .formatted(name, labels, pods, address);
+    }
+
+    private static Intent.NodeIntent of(Intent intent, String node) {
+        return Objects.requireNonNull(intent.nodes().get(node));
+    }
+
+    private static CloudNetwork cloud(Intent intent) {
+        return Objects.requireNonNull(intent.fabric().cloud());
+    }
+}

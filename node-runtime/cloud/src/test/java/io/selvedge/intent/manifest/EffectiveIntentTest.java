@@ -1,0 +1,304 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent.manifest;
+
+import io.selvedge.intent.directory.FolderIntent;
+import io.selvedge.intent.directory.FolderIntentTest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.intent.Declared;
+import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.ManifestError;
+import io.selvedge.model.Intent;
+import io.selvedge.model.IpAddress;
+import java.io.IOException;
+import java.net.UnknownHostException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What stays of an intent while somebody edits its manifests. */
+class EffectiveIntentTest {
+    private final Map<String, List<IpAddress>> names = new HashMap<>();
+    @TempDir private Path folder;
+    @TempDir private Path state;
+    private EffectiveIntent standing;
+    private List<ManifestError> errors = List.of();
+
+    EffectiveIntentTest() {
+        this.standing = new EffectiveIntent(Path.of("none"), this::resolve);
+    }
+
+    @BeforeEach
+    void startWithTwoEdges() throws IOException {
+        restart();
+        write("fabric.yaml", IntentTexts.fabric());
+        for (int i = 0; i < 3; i++) {
+            write("node%d.yaml".formatted(i), IntentTexts.node(i));
+        }
+        write("line.yaml", community("line", "node1", "node2"));
+        assertThat(intent().nodes().keySet()).containsExactly("node0", "node1", "node2");
+        assertThat(errors).isEmpty();
+    }
+
+    @Test
+    void aBadObjectStaysWhatItWasWhileTheRestCounts() throws IOException {
+        replace("node1.yaml", "10.244.1.0/24", "10.244.1.0/33");
+        write("node3.yaml", IntentTexts.node(3));
+
+        assertThat(podCidrs("node1")).isEqualTo("[10.244.1.0/24]");
+        assertThat(podCidrs("node3")).isEqualTo("[10.244.3.0/24]");
+        assertThat(errors)
+                .singleElement()
+                .hasToString(
+                        "node1.yaml:6:20: spec.podCIDRs[0]: '10.244.1.0/33' has a prefix length over 32;"
+                                + " write a length from 0 to 32");
+
+        restart();
+        assertThat(podCidrs("node1")).isEqualTo("[10.244.1.0/24]");
+        replace("node1.yaml", "10.244.1.0/33", "10.244.9.0/24");
+        assertThat(podCidrs("node1")).isEqualTo("[10.244.9.0/24]");
+        assertThat(errors).isEmpty();
+    }
+
+    @Test
+    void aFileThatIsNoYamlKeepsAllThatItHeld() throws IOException {
+        write("node1.yaml", IntentTexts.node(1) + "---\n" + IntentTexts.node(3));
+        assertThat(intent().nodes()).hasSize(4);
+        for (var text : List.of("kind: [", "", "kind: Nod\napiVersion: v1\n")) {
+            write("node1.yaml", text);
+            Files.deleteIfExists(folder.resolve("node2.yaml"));
+
+            restart();
+            assertThat(intent().nodes().keySet()).containsExactly("node0", "node1", "node3");
+            assertThat(errors).extracting(ManifestError::file).contains("node1.yaml");
+        }
+    }
+
+    @Test
+    void whatIsRemovedGoes() throws IOException {
+        Files.delete(folder.resolve("line.yaml"));
+        Files.delete(folder.resolve("node1.yaml"));
+
+        assertThat(intent().communities()).isEmpty();
+        assertThat(intent().nodes().keySet()).containsExactly("node0", "node2");
+        assertThat(errors).isEmpty();
+    }
+
+    @Test
+    void ofTwoThatConflictTheOneThatChangedIsRefused() throws IOException {
+        replace("node1.yaml", "10.244.1.0", "10.244.2.0");
+        assertThat(podCidrs("node1")).isEqualTo("[10.244.1.0/24]");
+        assertThat(errors).singleElement().returns("node1.yaml", ManifestError::file);
+
+        write("node1.yaml", IntentTexts.node(1));
+        replace("node2.yaml", "10.244.2.0", "10.244.1.0");
+        assertThat(podCidrs("node2")).isEqualTo("[10.244.2.0/24]");
+        assertThat(errors).singleElement().returns("node2.yaml", ManifestError::file);
+
+        replace("node1.yaml", "10.244.1.0", "10.244.2.0");
+        assertThat(podCidrs("node1")).as("they may swap").isEqualTo("[10.244.2.0/24]");
+        assertThat(errors).isEmpty();
+    }
+
+    @Test
+    void ofTwoWithOneNameTheFormerCounts() throws IOException {
+        write("a-copy.yaml", IntentTexts.node(2).replace("10.244.2.0", "10.244.9.0"));
+
+        assertThat(podCidrs("node2")).isEqualTo("[10.244.2.0/24]");
+        assertThat(errors).singleElement().returns("a-copy.yaml", ManifestError::file);
+    }
+
+    @Test
+    void aFabricThatItsNodesDoNotFitFallsBack() throws IOException {
+        replace("fabric.yaml", "10.244.0.0/16", "10.244.0.0/23");
+
+        assertThat(intent().fabric().clusterCidrs()).hasToString("[10.244.0.0/16]");
+        assertThat(errors)
+                .singleElement()
+                .satisfies(error -> {
+                    assertThat(error.file()).isEqualTo("fabric.yaml");
+                    assertThat(error.problem()).contains("Node node2");
+                });
+
+        Files.delete(folder.resolve("fabric.yaml"));
+        assertThat(intent().fabric().clusterCidrs()).hasToString("[10.244.0.0/16]");
+        assertThat(errors).singleElement().matches(error -> error.problem().contains("no Fabric"));
+    }
+
+    @Test
+    void aConnectorStaysWhileTheFabricNamesIt() throws IOException {
+        Files.delete(folder.resolve("node0.yaml"));
+        assertThat(intent().fabric().connectors().keySet()).containsExactly("node0");
+        assertThat(errors).singleElement().matches(error -> error.problem().contains("is gone"));
+
+        write("node0.yaml", IntentTexts.node(0).replace("/connector", "/edge"));
+        assertThat(intent().fabric().connectors().keySet()).containsExactly("node0");
+        assertThat(errors).singleElement().matches(e -> e.problem().contains("not a connector"));
+    }
+
+    @Test
+    void aCommunityCountsWithTheMembersThatAreKnown() throws IOException {
+        write("line.yaml", community("line", "node1", "node9"));
+
+        assertThat(members()).containsExactly("beijing.node1");
+        assertThat(errors)
+                .singleElement()
+                .matches(e -> e.problem().contains("no Node is named node9"));
+    }
+
+    @Test
+    void theMemberConnectorMeansThoseOfTheFabricUnlessANodeIsCalledSo() throws IOException {
+        write("line.yaml", community("line", "node1", "connector"));
+        assertThat(members()).containsExactly("beijing.node0", "beijing.node1");
+        assertThat(errors).isEmpty();
+
+        write("node3.yaml", IntentTexts.node(3).replace("name: node3", "name: connector"));
+        assertThat(members()).containsExactly("beijing.connector", "beijing.node1");
+    }
+
+    @Test
+    void anEdgeWithoutPodCidrIsLeftOutAndSaid() throws IOException {
+        write("node3.yaml", IntentTexts.node(3).replaceAll("spec: .*", "spec: {}"));
+
+        assertThat(intent().nodes().keySet()).containsExactly("node0", "node1", "node2");
+        assertThat(errors).singleElement().matches(e -> e.problem().contains("no pod CIDR yet"));
+    }
+
+    @Test
+    void hostNamesAreResolvedEachTimeAndKeepTheirLastAddresses() throws IOException {
+        names.put("connector.example.com", addresses("203.0.113.7", "127.0.0.1", "203.0.113.5"));
+        replace("fabric.yaml", "[10.99.1.2]", "[Connector.example.com]");
+        assertThat(connector()).isEqualTo(addresses("203.0.113.5", "203.0.113.7"));
+
+        names.put("connector.example.com", addresses("203.0.113.9"));
+        assertThat(connector()).isEqualTo(addresses("203.0.113.9"));
+
+        names.clear();
+        assertThat(connector()).isEqualTo(addresses("203.0.113.9"));
+        restart();
+        assertThat(connector()).isEqualTo(addresses("203.0.113.9"));
+        assertThat(errors).isEmpty();
+    }
+
+    @Test
+    void aConnectorWithoutAnyAddressChangesNothing() throws IOException {
+        replace("fabric.yaml", "[10.99.1.2]", "[nobody.example.com]");
+
+        assertThat(connector()).isEqualTo(addresses("10.99.1.2"));
+        assertThat(errors)
+                .singleElement()
+                .satisfies(error -> {
+                    assertThat(error.field()).isEqualTo("spec.connectors[0].publicAddresses[0]");
+                    assertThat(error.problem()).contains("nobody.example.com has no address");
+                });
+    }
+
+    @Test
+    void allHasToBeGoodOnceWhereNothingIsKept() throws IOException {
+        Files.delete(kept());
+        restart();
+        write("node1.yaml", "kind: [");
+        assertThat(look()).isInstanceOf(IntentResult.Refused.class);
+        assertThat(kept()).doesNotExist();
+
+        Files.writeString(kept(), "files: [");
+        restart();
+        assertThat(look()).isInstanceOf(IntentResult.Refused.class);
+
+        write("node1.yaml", IntentTexts.node(1));
+        assertThat(look()).isInstanceOf(IntentResult.Loaded.class);
+    }
+
+    /** So is many a cluster on the day that its intent is first read. */
+    @Test
+    void whatCannotEndANodeNeedNotBeGood() throws IOException {
+        Files.delete(kept());
+        restart();
+        replace("fabric.yaml", "[10.96.0.0/16]", "[]");
+        write("till.yaml", IntentTexts.service("till-a"));
+        write("desk.yaml", "apiVersion: v1\nkind: Service\nmetadata: { name: desk }\n");
+
+        assertThat(intent().nodes()).hasSize(3);
+        assertThat(errors)
+                .extracting(ManifestError::file)
+                .containsExactly("desk.yaml", "fabric.yaml");
+    }
+
+    @Test
+    void onlyItsOwnerReadsWhatIsKept() throws IOException {
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(kept())))
+                .isEqualTo("rw-------");
+    }
+
+    private Path kept() {
+        return state.resolve("kept");
+    }
+
+    private void restart() {
+        standing = new EffectiveIntent(kept(), this::resolve);
+    }
+
+    private List<IpAddress> resolve(String host) throws UnknownHostException {
+        var addresses = names.get(host);
+        if (addresses == null) {
+            throw new UnknownHostException(host);
+        }
+        return addresses;
+    }
+
+    private IntentResult look() throws IOException {
+        return standing.take("intent", (Declared.Whole) new FolderIntent(folder).declared());
+    }
+
+    private Intent intent() throws IOException {
+        var reading = look();
+        errors = reading.errors();
+        return FolderIntentTest.loaded(reading);
+    }
+
+    private String podCidrs(String node) throws IOException {
+        return Objects.requireNonNull(intent().nodes().get(node)).podCidrs().toString();
+    }
+
+    private Set<String> members() throws IOException {
+        return Objects.requireNonNull(intent().communities().get("line")).members();
+    }
+
+    private List<IpAddress> connector() throws IOException {
+        return intent().fabric().connectors().getOrDefault("node0", List.of());
+    }
+
+    private static List<IpAddress> addresses(String... literals) {
+        return List.of(literals).stream().map(IpAddress::parse).toList();
+    }
+
+    private static String community(String name, String... nodes) {
+        return """
+        apiVersion: fabedge.io/v1alpha1
+        kind: Community
+        metadata: { name: %s }
+        spec: { members: [beijing.%s] }
+        """
+                .formatted(name, String.join(", beijing.", nodes));
+    }
+
+    private void write(String file, String text) throws IOException {
+        Files.writeString(folder.resolve(file), text);
+    }
+
+    private void replace(String file, String old, String now) throws IOException {
+        var text = Files.readString(folder.resolve(file));
+        assertThat(text).contains(old);
+        write(file, text.replace(old, now));
+    }
+}

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent.manifest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.selvedge.intent.Declaration;
+import io.selvedge.intent.Declared;
+import io.selvedge.intent.IntentAssembly;
+import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentSource;
+import io.selvedge.intent.LastGood;
+import io.selvedge.model.ServiceSpec;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+/** What every {@link IntentSource} keeps. */
+public abstract class IntentSourceContract {
+    protected final List<Declared> heard = new CopyOnWriteArrayList<>();
+
+    /** A source whose intent is readable and names {@code edges} edges. */
+    protected abstract IntentSource source(int edges) throws Exception;
+
+    /** Changes the intent of the source to this many edges. */
+    protected abstract void change(int edges) throws Exception;
+
+    /** Adds manifests to the intent. */
+    protected abstract void add(String manifests) throws Exception;
+
+    /** Makes the intent unreadable. */
+    protected abstract void spoil() throws Exception;
+
+    @Test
+    void tellsTheFirstAndThenEachThatDiffers() throws Exception {
+        try (var source = source(1)) {
+            source.start(heard::add);
+            await().until(() -> edges(last()) == 1);
+            change(2);
+            await().until(() -> edges(last()) == 2);
+            change(2);
+            change(1);
+            await().until(() -> edges(last()) == 1);
+        }
+        for (int i = 1; i < heard.size(); i++) {
+            assertThat(heard.get(i)).isNotEqualTo(heard.get(i - 1));
+        }
+    }
+
+    @Test
+    void neverTakesTroubleForDeletion() throws Exception {
+        try (var source = source(2)) {
+            source.start(heard::add);
+            await().until(() -> edges(last()) == 2);
+            spoil();
+            await().until(() -> edges(last()) == -1);
+            change(2);
+            await().until(() -> edges(last()) == 2);
+        }
+        assertThat(heard).allMatch(each -> edges(each) != 0 && edges(each) != 1);
+    }
+
+    @Test
+    void isSilentOnceClosed() throws Exception {
+        var source = source(1);
+        source.start(heard::add);
+        await().until(() -> edges(last()) == 1);
+        source.close();
+        int before = heard.size();
+        change(2);
+        await().during(Duration.ofMillis(300)).until(() -> heard.size() == before);
+    }
+
+    @Test
+    void tellsOfServicesAndTheirPods() throws Exception {
+        try (var source = source(1)) {
+            source.start(heard::add);
+            add(IntentTexts.service("till-a"));
+            await().until(() -> pods().equals("{node1=[till-a]}"));
+            add(IntentTexts.service("till-b"));
+            await().until(() -> pods().equals("{node1=[till-b]}"));
+        }
+    }
+
+    /** Which pods the service has, once that is assembled. */
+    private String pods() {
+        if (last() instanceof Declared.Whole whole
+                && IntentAssembly.assemble("intent", whole, LastGood.NOTHING)
+                        instanceof IntentResult.Loaded(var intent, _, _)) {
+            var service = intent.services().get("default/till");
+            return service == null
+                    ? ""
+                    : service.podsByNode().entrySet().stream()
+                            .collect(
+                                    Collectors.toMap(
+                                            Map.Entry::getKey,
+                                            on ->
+                                                    on.getValue().stream()
+                                                            .map(ServiceSpec.Pod::name)
+                                                            .toList()))
+                            .toString();
+        }
+        return "";
+    }
+
+    protected Declared last() {
+        return heard.isEmpty() ? new Declared.Unreadable("nothing yet") : heard.getLast();
+    }
+
+    /** How many edges are declared; -1 when not all could be read. */
+    protected static int edges(Declared declared) {
+        return declared instanceof Declared.Whole(var all, var rejected) && rejected.isEmpty()
+                ? (int) all.stream().filter(Declaration.OfNode.class::isInstance).count() - 1
+                : -1;
+    }
+}

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent.manifest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.intent.Declaration;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Ports as people write them, and as the last good manifests keep them. */
+class PublicAddressesTest {
+    @ParameterizedTest
+    @CsvSource({"connectorPort: 4567, 0", "connectorTCPPort: 443, 1", "connectorWorkers: true, 1"})
+    void connectorsBehindOneAddressHaveNoOtherPortsThanTheirOwn(String setting, int refused) {
+        var fabric =
+                """
+                apiVersion: selvedge.io/v1alpha1
+                kind: Fabric
+                metadata: { name: beijing }
+                spec:
+                  clusterCIDRs: [10.244.0.0/16]
+                  serviceCIDRs: [10.96.0.0/16]
+                  connectors:
+                    - { node: cloud1, publicAddresses: ["10.99.1.2:4501"] }
+                    - { node: cloud2, publicAddresses: ["10.99.1.2:4502"] }
+                  %s
+                """
+                        .formatted(setting);
+
+        assertThat(ManifestReader.read("a.yaml", fabric).rejections())
+                .hasSize(refused)
+                .allMatch(each -> each.error().problem().contains("shares an address with cloud1"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "10.99.2.2:4501, Gate.example.com:4501, | 10.99.2.2:4501 gate.example.com:4501 | 0",
+                "[2001:db8::2]:4501, 10.99.2.2:4502     | [2001:db8:0:0:0:0:0:2]:4501          | 1",
+                "10.99.2.2:4501, 10.99.2.3              | 10.99.2.3                            | 1",
+                "10.99.2.2:500                          | 10.99.2.2:500                        | 0",
+                "10.99.2.2:500, 2001:db8::2:4501        | 10.99.2.2 2001:db8:0:0:0:0:2:4501    | 0"
+            })
+    void aNodeHasOnePort(String written, String kept, int leftOut) {
+        var read =
+                ManifestReader.read(
+                        "a.yaml",
+                        "{ apiVersion: v1, kind: Node, metadata: { name: edge1, annotations: { %s: '%s' } } }"
+                                .formatted(NodeManifest.PUBLIC_ADDRESSES, written));
+
+        var declared = (Declaration.OfNode) read.declarations().getFirst();
+        var node = declared.node();
+        assertThat(
+                        new PublicAddresses(
+                                        node.publicAddresses(),
+                                        declared.publicHosts(),
+                                        node.publicPort())
+                                .texts())
+                .containsExactly(kept.split(" "));
+        assertThat(read.rejections()).hasSize(leftOut);
+    }
+}

@@ -1,0 +1,370 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent.manifest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+import io.selvedge.intent.Declaration;
+import io.selvedge.intent.IntentAssembly;
+import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.LastGood;
+import io.selvedge.intent.ManifestError;
+import io.selvedge.model.Intent.ServiceIntent;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.ServiceSpec.Distribution;
+import io.selvedge.model.ServiceSpec.Port;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BiFunction;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What Services and EndpointSlices come to, as Kubernetes prints them. */
+class ServiceIntentTest {
+    private static final String SERVICE =
+            """
+            apiVersion: v1
+            kind: Service
+            metadata: { name: till, namespace: shop, labels: { app: till } }
+            spec:
+              type: NodePort
+              clusterIP: 10.96.0.5
+              clusterIPs: [10.96.0.5]
+              internalTrafficPolicy: Cluster
+              ports:
+              - { name: http, port: 80, protocol: TCP, targetPort: web, nodePort: 30080 }
+              - { name: dns, port: 53, protocol: UDP, targetPort: 5353 }
+              selector: { app: till }
+              sessionAffinity: ClientIP
+              sessionAffinityConfig: { clientIP: { timeoutSeconds: 60 } }
+              trafficDistribution: PreferSameZone
+            status: { loadBalancer: {} }
+            """;
+
+    private static String slice(String name, int port, String... endpoints) {
+        return """
+        apiVersion: discovery.k8s.io/v1
+        kind: EndpointSlice
+        metadata: { name: %s, namespace: shop, labels: { kubernetes.io/service-name: till } }
+        addressType: IPv4
+        ports: [{ name: http, port: %d, protocol: TCP }, { name: dns, port: 5353, protocol: UDP }]
+        endpoints: [%s]
+        """
+                .formatted(name, port, String.join(", ", endpoints));
+    }
+
+    private static String pod(String name, String node, boolean ready) {
+        return "{ addresses: [10.244.1.7], conditions: { ready: %s }, nodeName: %s, targetRef: { kind: Pod, name: %s } }"
+                .formatted(ready, node, name);
+    }
+
+    @Test
+    void aServiceHasAllThatItsSlicesSay() {
+        var loaded =
+                loaded(
+                        SERVICE,
+                        slice(
+                                "till-1",
+                                8080,
+                                pod("till-a", "node1", true),
+                                pod("till-b", "node1", false),
+                                "{ addresses: [1.2.3.4] }"),
+                        slice(
+                                "till-2",
+                                8080,
+                                "{ addresses: [10.244.2.7], conditions: { ready: false, serving: true, terminating: true }, zone: a, hostname: h, nodeName: node2, hints: { forZones: [{ name: b }] } }"));
+
+        assertThat(loaded.errors()).isEmpty();
+        var service = till(loaded);
+        assertThat(service.spec())
+                .isEqualTo(
+                        new ServiceSpec(
+                                "shop",
+                                "till",
+                                List.of(IpAddress.parse("10.96.0.5")),
+                                new TreeSet<>(
+                                        List.of(
+                                                new Port("http", "TCP", 80, 8080, 30080),
+                                                new Port("dns", "UDP", 53, 5353, 0))),
+                                60,
+                                Distribution.EVEN,
+                                new TreeSet<>(),
+                                new ServiceSpec.Options(
+                                        new TreeMap<>(Map.of("app", "till")),
+                                        List.of(),
+                                        false,
+                                        false,
+                                        false,
+                                        "",
+                                        false)));
+        assertThat(service.podsByNode()).containsOnlyKeys("", "node1", "node2");
+        assertThat(pods(service))
+                .extracting(
+                        ServiceSpec.Pod::name,
+                        pod -> String.valueOf(pod.address()),
+                        ServiceSpec.Pod::traits)
+                .containsExactly(
+                        tuple("", "1.2.3.4", ServiceSpec.Traits.PLAIN),
+                        tuple("till-a", "10.244.1.7", ServiceSpec.Traits.PLAIN),
+                        tuple(
+                                "till-b",
+                                "10.244.1.7",
+                                ServiceSpec.Traits.PLAIN.in(ServiceSpec.Condition.UNREADY)),
+                        tuple(
+                                "",
+                                "10.244.2.7",
+                                new ServiceSpec.Traits(
+                                        ServiceSpec.Condition.DRAINING,
+                                        "a",
+                                        "h",
+                                        List.of(),
+                                        List.of("b"),
+                                        new TreeMap<>())));
+    }
+
+    @Test
+    void eachPodIsReachedWhereItListens() {
+        var without =
+                slice("till-3", 8080, pod("silent", "node2", true))
+                        .replace("{ name: http, port: 8080, protocol: TCP }, ", "");
+        var service =
+                till(
+                        loaded(
+                                SERVICE,
+                                slice("till-1", 8080, pod("old", "node1", true)),
+                                slice(
+                                        "till-2",
+                                        9090,
+                                        pod("new1", "node1", true),
+                                        pod("new2", "node2", true)),
+                                without));
+
+        assertThat(pods(service))
+                .extracting(ServiceSpec.Pod::name, pod -> pod.target(service.spec().ports().last()))
+                .containsExactly(
+                        tuple("new1", 9090),
+                        tuple("old", 8080),
+                        tuple("new2", 9090),
+                        tuple("silent", 0));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "PreferSameNode, [node1], [a]",
+        "PreferSameZone, [], [a]",
+        "PreferClose, [], [a]",
+        "example.org/Later, [], []"
+    })
+    void whereNoControllerGivesHintsTheyAreAsItWould(
+            String distribution, String nodes, String zones) {
+        var loaded =
+                loaded(
+                        SERVICE.replace("PreferSameZone", distribution),
+                        slice(
+                                "till-1",
+                                8080,
+                                pod("a", "node1", true).replace("nodeName", "zone: a, nodeName")));
+
+        assertThat(pods(till(loaded)))
+                .singleElement()
+                .extracting(ServiceSpec.Pod::traits)
+                .returns(nodes, traits -> traits.forNodes().toString())
+                .returns(zones, traits -> traits.forZones().toString());
+    }
+
+    @Test
+    void whatIsWrittenIsReadAsTheSame() {
+        var text =
+                SERVICE.replace(
+                                        "labels: { app: till }",
+                                        "annotations: { selvedge.io/nearest: 'site, all' }")
+                                .replace(
+                                        "internalTrafficPolicy: Cluster",
+                                        "internalTrafficPolicy: Local\n  externalTrafficPolicy: Local\n  publishNotReadyAddresses: true")
+                        + "---\n"
+                        + slice(
+                                "till-1",
+                                8080,
+                                pod("a", "node1", false),
+                                "{ addresses: [1.2.3.4], zone: a, hostname: h, hints: { forNodes: [{ name: n }] } }",
+                                "{ nodeName: node2, targetRef: { kind: Pod, name: b }, conditions: { ready: false, terminating: true } }");
+        var read = ManifestReader.read("a.yaml", text).declarations();
+
+        assertThat(ManifestReader.read("b.yaml", ManifestWriter.text(read)).declarations())
+                .hasSize(2)
+                .map(Declaration::content)
+                .isEqualTo(read.stream().map(Declaration::content).toList());
+        assertThat(till(loaded(text)).spec())
+                .returns(Distribution.NEAREST, ServiceSpec::distribution)
+                .returns(
+                        List.of(ServiceSpec.Nearness.SITE, ServiceSpec.Nearness.ALL),
+                        spec -> spec.options().nearness());
+    }
+
+    @Test
+    void aServiceWithoutAnAddressIsKnownByItsName() {
+        var name =
+                SERVICE.replace(
+                        "type: NodePort", "type: ExternalName\n  externalName: db.example.org");
+
+        assertThat(till(loaded(name)).spec().options().externalName()).isEqualTo("db.example.org");
+        assertThat(till(loaded(SERVICE.replace("10.96.0.5", "None"))).spec().clusterIps())
+                .isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "sessionAffinity: ClientIP, sessionAffinity: clientip, is no affinity",
+        "type: NodePort, type: ClusterIP, a Service of type ClusterIP has none"
+    })
+    void whatKubernetesRefusesIsRefused(String right, String wrong, String problem) {
+        assertThat(loaded(SERVICE.replace(right, wrong)).errors())
+                .extracting(ManifestError::problem)
+                .containsExactly(problem);
+    }
+
+    @Test
+    void twoServicesHaveNoNodePortInCommon() {
+        var loaded =
+                loaded(
+                        SERVICE,
+                        SERVICE.replace("name: till,", "name: desk,").replace("0.5", "0.6"));
+
+        assertThat(loaded.errors())
+                .extracting(ManifestError::problem)
+                .singleElement()
+                .asString()
+                .startsWith("nodePort 30080 is that of Service shop/desk");
+    }
+
+    private static ServiceIntent till(IntentResult.Loaded loaded) {
+        return Objects.requireNonNull(
+                loaded.intent().services().get("shop/till"), loaded.errors()::toString);
+    }
+
+    private static List<ServiceSpec.Pod> pods(ServiceIntent service) {
+        return service.podsByNode().values().stream().flatMap(Set::stream).toList();
+    }
+
+    @Test
+    void twoServicesHaveNoAddressInCommon() {
+        var loaded =
+                loaded(
+                        SERVICE,
+                        SERVICE.replace("name: till,", "name: desk,").replace("30080", "30081"));
+
+        assertThat(loaded.intent().services().keySet()).containsExactly("shop/desk");
+        assertThat(loaded.errors())
+                .extracting(ManifestError::problem)
+                .singleElement()
+                .asString()
+                .startsWith("10.96.0.5 is the address of Service shop/desk, at all.yaml:");
+    }
+
+    @Test
+    void oneErrorTellsOfAllThatNoServiceCidrHolds() {
+        var other = SERVICE.replace("10.96.0.5", "10.97.0.6");
+        var loaded =
+                loaded(
+                        other,
+                        other.replace("till,", "desk,")
+                                .replace("0.6", "0.7")
+                                .replace("30080", "30081"));
+
+        assertThat(loaded.intent().services()).isEmpty();
+        assertThat(loaded.errors())
+                .extracting(ManifestError::problem)
+                .containsExactly(
+                        "2 services have an address outside of every service CIDR of this Fabric, as Service shop/desk with [10.97.0.7]");
+    }
+
+    @Test
+    void aServiceLosesOnlyTheAddressThatNoServiceCidrHolds() {
+        var loaded = loaded(SERVICE.replace("[10.96.0.5]", "[10.96.0.5, 'fd00:96::5']"));
+
+        assertThat(loaded.intent().services().values())
+                .singleElement()
+                .returns(
+                        List.of(IpAddress.parse("10.96.0.5")),
+                        service -> service.spec().clusterIps());
+        assertThat(loaded.errors())
+                .singleElement()
+                .asString()
+                .contains("as Service shop/till with [fd00:96:0:0:0:0:0:5]");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '"',
+            textBlock =
+                    """
+                    clusterIPs: [10.96.0.5]  | clusterIPs: [10.96.0.5, 10.96.0.6] | spec.clusterIPs[1]: is a second
+                    port: 80                 | port: 80000                        | spec.ports[0].port: 80000 is out
+                    protocol: UDP            | protocol: udp                      | spec.ports[1]: 'udp' is no protocol
+                    Policy: Cluster          | Policy: local                      | write Cluster or Local
+                    labels: { app: till }    | annotations: { selvedge.io/nearest: rack } | 'rack' is no step of nearness
+                    timeoutSeconds: 60       | timeoutSeconds: -1                 | write a number from 1 to 86400
+                    """)
+    void whatNoApiServerWouldTakeIsRefused(String old, String now, String error) {
+        assertThat(SERVICE).contains(old);
+        var read = ManifestReader.read("a.yaml", SERVICE.replace(old, now));
+
+        assertThat(read.declarations()).isEmpty();
+        assertThat(read.rejections())
+                .singleElement()
+                .satisfies(rejection -> {
+                    assertThat(rejection.key()).isEqualTo("Service shop/till");
+                    assertThat(rejection.error()).asString().contains(error);
+                });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"till-a, till-b", "zone: a, zone: b", "30080, 30081"})
+    void whatIsRememberedOfAServiceHidesNoChange(String old, String now) {
+        var text =
+                String.join(
+                        "---\n",
+                        IntentTexts.fabricOf(2)
+                                .replace(
+                                        "edge: \"\"", "edge: \"\", topology.kubernetes.io/zone: a"),
+                        SERVICE,
+                        slice("till-1", 8080, pod("till-a", "node1", true)));
+        BiFunction<String, IntentAssembly.Memory, Object> till =
+                (all, memory) ->
+                        ((IntentResult.Loaded)
+                                        IntentAssembly.assemble(
+                                                "intent",
+                                                ManifestReader.read("all.yaml", all),
+                                                LastGood.NOTHING,
+                                                memory))
+                                .intent()
+                                .services()
+                                .firstEntry()
+                                .getValue();
+        var memory = new IntentAssembly.Memory();
+        var before = till.apply(text, memory);
+        var changed = text.replace(old, now);
+
+        assertThat(till.apply(text, memory)).isSameAs(before);
+        assertThat(till.apply(changed, memory))
+                .isNotEqualTo(before)
+                .isEqualTo(till.apply(changed, new IntentAssembly.Memory()));
+    }
+
+    private static IntentResult.Loaded loaded(String... more) {
+        var text = IntentTexts.fabricOf(2) + "---\n" + String.join("---\n", more);
+        var reading =
+                IntentAssembly.assemble(
+                        "intent", ManifestReader.read("all.yaml", text), LastGood.NOTHING);
+        assertThat(reading).isInstanceOf(IntentResult.Loaded.class);
+        return (IntentResult.Loaded) reading;
+    }
+}
