@@ -9,6 +9,7 @@
   <logger name="akka.actor.typed.Behavior$" level="OFF"/>
   <logger name="io.selvedge.actors.sharding.Counter" level="OFF"/>
   <logger name="io.selvedge.actors.behavior.EntityBehavior" level="OFF"/>
+  <logger name="io.selvedge.intent.directory" level="OFF"/>
   <logger name="io.selvedge.intent.manifest" level="OFF"/>
   <logger name="io.selvedge.node.reconcile.Reconciler" level="OFF"/>
   <logger name="io.selvedge.socket" level="OFF"/>

@@ -26,8 +26,7 @@ class PurityTest {
         "io.selvedge.actors.authority..",
         "io.selvedge.actors.node..",
         "io.selvedge.actors.tunnel..",
-        "io.selvedge.actors.resource..",
-        "io.selvedge.intent.."
+        "io.selvedge.actors.resource.."
     };
 
     @ArchTest

@@ -5,6 +5,7 @@ package io.selvedge.actors.audit;
 import io.selvedge.actors.audit.StatusAssembly.Stood;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.actors.persistence.Sql;
 import io.selvedge.model.Cause;
 import io.selvedge.model.Hlc;
 import java.sql.Connection;
@@ -125,21 +126,17 @@ public final class JdbcAuditTrail implements AuditTrail {
                                 : " ORDER BY kind, entity, happened DESC, tick DESC,"
                                         + " sequence_number DESC")
                         + " LIMIT ?";
-        try (var select = connection.prepareStatement(sql)) {
-            select.setString(1, id.kind().name());
-            select.setString(2, id.id());
-            select.setLong(3, query.after());
-            select.setLong(4, millis(query.since(), 0));
-            select.setLong(5, millis(query.until(), Long.MAX_VALUE));
-            select.setInt(6, query.limit());
-            var entries = new ArrayList<HistoryEntry>();
-            try (var rows = select.executeQuery()) {
-                while (rows.next()) {
-                    entries.add(entry(id, rows));
-                }
-            }
-            return HistoryOrder.of(entries);
-        }
+        return HistoryOrder.of(
+                Sql.query(
+                        connection,
+                        sql,
+                        row -> entry(id, row),
+                        id.kind().name(),
+                        id.id(),
+                        query.after(),
+                        millis(query.since(), 0),
+                        millis(query.until(), Long.MAX_VALUE),
+                        query.limit()));
     }
 
     private static long millis(@Nullable Instant bound, long without) {

@@ -2,10 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
+import io.selvedge.actors.persistence.Sql;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Types;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,76 +53,45 @@ final class JdbcFactIntervals implements AutoCloseable {
     }
 
     private void record(AuditEvent happening, FactChange standing) throws SQLException {
+        var kind = happening.entity().kind().name();
+        var id = happening.entity().id();
+        var part = standing.part();
         long begins = happening.millis();
-        var before = before(happening, standing);
-        if (before != null && standing.goesOn(before.fact())) {
-            return;
-        }
-        long ends = before == null ? nextBegin(happening, standing) : before.ends();
-        if (before != null && before.begins() == begins) {
-            // Within one millisecond, the later event counts.
-            key(delete, 1, happening, standing);
-            delete.setLong(4, begins);
-            delete.executeUpdate();
-        } else if (before != null) {
-            update.setLong(1, begins);
-            update.setLong(
-                    2,
-                    before.fact() == null
-                            ? IntervalTreeNode.GONE
-                            : IntervalTreeNode.of(before.begins(), begins));
-            key(update, 3, happening, standing);
-            update.setLong(6, before.begins());
-            update.executeUpdate();
-        }
-        var fact = standing.after(before == null ? null : before.fact());
-        insert(happening, new FactChange(standing.part(), fact), begins, ends);
-    }
-
-    private void insert(AuditEvent happening, FactChange standing, long begins, long ends)
-            throws SQLException {
-        var fact = standing.fact();
-        key(insert, 1, happening, standing);
-        insert.setLong(4, begins);
-        insert.setLong(5, ends);
-        insert.setLong(6, fact == null ? IntervalTreeNode.GONE : IntervalTreeNode.of(begins, ends));
-        if (fact == null) {
-            insert.setNull(7, Types.VARCHAR);
+        var earlier = Sql.rows(Sql.bind(before, kind, id, part, begins), this::interval);
+        Fact previous = null;
+        long ends;
+        if (earlier.isEmpty()) {
+            var later = Sql.rows(Sql.bind(next, kind, id, part, begins), row -> row.getLong(1));
+            ends = later.isEmpty() ? IntervalTreeNode.NEVER : later.getFirst();
         } else {
-            insert.setString(7, AuditJson.text(fact));
-        }
-        insert.executeUpdate();
-    }
-
-    private @Nullable Interval before(AuditEvent happening, FactChange standing)
-            throws SQLException {
-        key(before, 1, happening, standing);
-        before.setLong(4, happening.millis());
-        try (var rows = before.executeQuery()) {
-            if (!rows.next()) {
-                return null;
+            var interval = earlier.getFirst();
+            previous = interval.fact();
+            ends = interval.ends();
+            if (standing.goesOn(previous)) {
+                return;
             }
-            var fact = rows.getString(3);
-            return new Interval(
-                    rows.getLong(1), rows.getLong(2), fact == null ? null : AuditJson.fact(fact));
+            if (interval.begins() == begins) {
+                // Within one millisecond, the later event counts.
+                Sql.bind(delete, kind, id, part, begins).executeUpdate();
+            } else {
+                long node = treeNode(previous, interval.begins(), begins);
+                Sql.bind(update, begins, node, kind, id, part, interval.begins()).executeUpdate();
+            }
         }
+        var fact = standing.after(previous);
+        var json = fact == null ? null : AuditJson.text(fact);
+        Sql.bind(insert, kind, id, part, begins, ends, treeNode(fact, begins, ends), json)
+                .executeUpdate();
     }
 
-    private long nextBegin(AuditEvent happening, FactChange standing) throws SQLException {
-        key(next, 1, happening, standing);
-        next.setLong(4, happening.millis());
-        try (var rows = next.executeQuery()) {
-            return rows.next() ? rows.getLong(1) : IntervalTreeNode.NEVER;
-        }
+    private static long treeNode(@Nullable Fact fact, long begins, long ends) {
+        return fact == null ? IntervalTreeNode.GONE : IntervalTreeNode.of(begins, ends);
     }
 
-    private static void key(
-            PreparedStatement of, int from, AuditEvent happening, FactChange standing)
-            throws SQLException {
-        var entity = happening.entity();
-        of.setString(from, entity.kind().name());
-        of.setString(from + 1, entity.id());
-        of.setString(from + 2, standing.part());
+    private Interval interval(ResultSet row) throws SQLException {
+        var fact = row.getString(3);
+        return new Interval(
+                row.getLong(1), row.getLong(2), fact == null ? null : AuditJson.fact(fact));
     }
 
     @Override

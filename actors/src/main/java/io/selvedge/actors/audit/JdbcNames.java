@@ -3,10 +3,11 @@
 package io.selvedge.actors.audit;
 
 import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.actors.persistence.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -16,13 +17,9 @@ record JdbcNames(Connection connection) implements DisplayNames {
     public SortedMap<EntityKind, String> named(String name) {
         var sql = "SELECT kind, entity FROM entity_name WHERE name = ?";
         var named = new TreeMap<EntityKind, String>();
-        try (var query = connection.prepareStatement(sql)) {
-            query.setString(1, name);
-            try (var rows = query.executeQuery()) {
-                while (rows.next()) {
-                    named.put(EntityKind.valueOf(rows.getString(1)), rows.getString(2));
-                }
-            }
+        try {
+            Sql.query(connection, sql, row -> Map.entry(row.getString(1), row.getString(2)), name)
+                    .forEach(each -> named.put(EntityKind.valueOf(each.getKey()), each.getValue()));
         } catch (SQLException failed) {
             throw new AuditUnavailable(failed);
         }
@@ -31,16 +28,11 @@ record JdbcNames(Connection connection) implements DisplayNames {
 
     @Override
     public Collection<String> all() {
-        var names = new ArrayList<String>();
-        try (var query = connection.createStatement();
-                var rows =
-                        query.executeQuery("SELECT name FROM entity_name WHERE kind <> 'TUNNEL'")) {
-            while (rows.next()) {
-                names.add(rows.getString(1));
-            }
+        var sql = "SELECT name FROM entity_name WHERE kind <> 'TUNNEL'";
+        try {
+            return Sql.query(connection, sql, row -> row.getString(1));
         } catch (SQLException failed) {
             throw new AuditUnavailable(failed);
         }
-        return names;
     }
 }

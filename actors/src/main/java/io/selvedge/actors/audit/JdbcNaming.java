@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
+import io.selvedge.actors.persistence.Sql;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -29,18 +30,10 @@ final class JdbcNaming implements AutoCloseable {
     }
 
     private void name(AuditEvent happening, String name, long since) throws SQLException {
-        var entity = happening.entity();
-        update.setLong(1, since);
-        update.setString(2, entity.id());
-        update.setLong(3, since);
-        update.setString(4, entity.kind().name());
-        update.setString(5, name);
-        if (update.executeUpdate() == 0) {
-            insert.setString(1, entity.kind().name());
-            insert.setString(2, name);
-            insert.setString(3, entity.id());
-            insert.setLong(4, since);
-            insert.executeUpdate();
+        var kind = happening.entity().kind().name();
+        var id = happening.entity().id();
+        if (Sql.bind(update, since, id, since, kind, name).executeUpdate() == 0) {
+            Sql.bind(insert, kind, name, id, since).executeUpdate();
         }
     }
 

@@ -3,23 +3,21 @@
 package io.selvedge.actors.audit;
 
 import io.selvedge.actors.entity.EntityId;
+import io.selvedge.actors.persistence.Sql;
 import io.selvedge.model.Hlc;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
-import java.sql.Types;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Writes happenings in the transaction of its caller, who commits. Should two write at once, the
  * key of {@code history} lets one of them: nothing is told twice.
  */
-final class JdbcRecorder implements Recorder {
+final class JdbcRecorder {
     private static final String HISTORY =
             """
             INSERT INTO history (kind, entity, sequence_number, event, says, happened, tick, node_time,
@@ -49,8 +47,11 @@ final class JdbcRecorder implements Recorder {
         this.connection = connection;
     }
 
-    @Override
-    public void record(List<AuditEvent> happenings) throws SQLException {
+    /**
+     * Records each entity's next events once, and skips events that were recorded before. If this
+     * method throws, the caller must roll the transaction back.
+     */
+    void record(List<AuditEvent> happenings) throws SQLException {
         var fresh = fresh(happenings);
         asked.clear();
         try (var insert = connection.prepareStatement(HISTORY)) {
@@ -90,15 +91,10 @@ final class JdbcRecorder implements Recorder {
         var sql =
                 "SELECT sequence_number, happened, tick FROM history WHERE kind = ? AND entity = ?"
                         + " ORDER BY kind, entity, %s LIMIT 1".formatted(order);
-        try (var query = connection.prepareStatement(sql)) {
-            query.setString(1, entity.kind().name());
-            query.setString(2, entity.id());
-            try (var rows = query.executeQuery()) {
-                return rows.next()
-                        ? new Last(rows.getLong(1), new Hlc(rows.getLong(2), rows.getInt(3)))
-                        : Last.NONE;
-            }
-        }
+        Sql.RowMapper<Last> last =
+                row -> new Last(row.getLong(1), new Hlc(row.getLong(2), row.getInt(3)));
+        var rows = Sql.query(connection, sql, last, entity.kind().name(), entity.id());
+        return rows.isEmpty() ? Last.NONE : rows.getFirst();
     }
 
     private List<AuditEvent> fresh(List<AuditEvent> happenings) throws SQLException {
@@ -126,30 +122,19 @@ final class JdbcRecorder implements Recorder {
 
     private static void bind(PreparedStatement insert, HistoryEntry entry) throws SQLException {
         var cause = entry.cause();
-        insert.setString(1, entry.entity().kind().name());
-        insert.setString(2, entry.entity().id());
-        insert.setLong(3, entry.sequence());
-        insert.setString(4, entry.event());
-        insert.setString(5, entry.says());
-        insert.setLong(6, entry.happened().millis());
-        insert.setInt(7, entry.happened().count());
-        bind(insert, 8, millis(entry.nodeTime()));
-        insert.setLong(9, entry.receivedAt().toEpochMilli());
-        insert.setString(10, entry.reporter());
-        insert.setString(11, cause == null ? null : AuditJson.text(cause));
-        insert.setString(12, entry.details());
-    }
-
-    private static void bind(PreparedStatement insert, int index, @Nullable Long number)
-            throws SQLException {
-        if (number == null) {
-            insert.setNull(index, Types.BIGINT);
-        } else {
-            insert.setLong(index, number);
-        }
-    }
-
-    private static @Nullable Long millis(@Nullable Instant instant) {
-        return instant == null ? null : instant.toEpochMilli();
+        Sql.bind(
+                insert,
+                entry.entity().kind().name(),
+                entry.entity().id(),
+                entry.sequence(),
+                entry.event(),
+                entry.says(),
+                entry.happened().millis(),
+                entry.happened().count(),
+                entry.nodeTime() == null ? null : entry.nodeTime().toEpochMilli(),
+                entry.receivedAt().toEpochMilli(),
+                entry.reporter(),
+                cause == null ? null : AuditJson.text(cause),
+                entry.details());
     }
 }

@@ -8,10 +8,10 @@ import io.selvedge.actors.command.TunnelCommand;
 import io.selvedge.actors.entity.EntityDefinition;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.fabric.FabricEntity;
-import io.selvedge.actors.resource.ResourceCommand;
-import io.selvedge.actors.resource.ResourceEntity;
-import io.selvedge.actors.resource.NamedKind;
 import io.selvedge.actors.node.NodeEntity;
+import io.selvedge.actors.resource.CommunityEntity;
+import io.selvedge.actors.resource.ResourceCommand;
+import io.selvedge.actors.resource.ServiceEntity;
 import io.selvedge.actors.tunnel.TunnelEntity;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Subject;
@@ -40,13 +40,12 @@ public record EntityCores(String cluster, Signer signer) {
                     new EntityDefinition<>(
                             new NodeEntity(Subject.parse(id.id()), signer), NodeCommand.class);
             case TUNNEL -> new EntityDefinition<>(new TunnelEntity(), TunnelCommand.class);
-            case COMMUNITY -> named(NamedKind.COMMUNITY, id.id());
-            case SERVICE -> named(NamedKind.SERVICE, id.id());
+            case COMMUNITY ->
+                    new EntityDefinition<>(
+                            new CommunityEntity(cluster, id.id(), signer), ResourceCommand.class);
+            case SERVICE ->
+                    new EntityDefinition<>(
+                            new ServiceEntity(cluster, id.id(), signer), ResourceCommand.class);
         };
-    }
-
-    private EntityDefinition<?, ?, ?> named(NamedKind kind, String name) {
-        return new EntityDefinition<>(
-                new ResourceEntity(kind, cluster, name, signer), ResourceCommand.class);
     }
 }

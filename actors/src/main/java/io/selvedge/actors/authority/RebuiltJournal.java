@@ -7,16 +7,14 @@ import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.publication.SlotOwners;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordKey;
-import io.selvedge.model.Slot;
-import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.SignedRecords;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.replication.trust.View;
 import java.util.Collection;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.SplittableRandom;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -53,8 +51,8 @@ public record RebuiltJournal(
      */
     public static RebuiltJournal of(
             String cluster, RecordKey root, RecordKey authority, Collection<SignedRecord> held) {
-        var newest = newest(held);
-        var view = View.of(statements(newest), root);
+        var newest = SignedRecords.newest(held);
+        var view = View.of(SignedRecords.decoded(newest), root);
         var host = new MemoryAuthority(cluster, new Mute(authority), new SplittableRandom(0));
         var own =
                 newest.stream()
@@ -74,20 +72,6 @@ public record RebuiltJournal(
                 new TreeSet<>(directory.named().values()),
                 directory.mandate().epoch(),
                 narrow(view, own));
-    }
-
-    private static List<SignedRecord> newest(Collection<SignedRecord> held) {
-        var newest = new TreeMap<Slot, SignedRecord>();
-        held.forEach(record -> newest.merge(record.slot(), record, RebuiltJournal::newer));
-        return List.copyOf(newest.values());
-    }
-
-    private static SignedRecord newer(SignedRecord one, SignedRecord other) {
-        return one.version().compareTo(other.version()) >= 0 ? one : other;
-    }
-
-    private static List<DecodedRecord> statements(Collection<SignedRecord> records) {
-        return records.stream().flatMap(record -> record.statement().stream()).toList();
     }
 
     private static @Nullable String narrow(View view, List<SignedRecord> own) {

@@ -3,6 +3,7 @@
 package io.selvedge.actors.backup;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.selvedge.replication.record.Sha256;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.security.MessageDigest;
@@ -17,7 +18,7 @@ public final class BackupWriter {
     static final int VERSION = 1;
 
     private final OutputStream out;
-    private final MessageDigest digest = Digests.sha256();
+    private final MessageDigest digest = Sha256.digest();
     private long rows;
 
     /** The stream is not closed. */

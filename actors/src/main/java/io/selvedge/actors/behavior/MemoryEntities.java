@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 
 /**
  * The entities of a fabric in memory, that answer at once. Its journal fails when told to. Owned by
@@ -22,10 +23,17 @@ public final class MemoryEntities implements Entities {
     private static final Faults FAILING = new Faults(1, 0, 0);
 
     private final MemoryAuthority authority;
+    private final Consumer<MemoryAuthority> delivery;
     private int failures;
 
     public MemoryEntities(MemoryAuthority authority) {
+        this(authority, MemoryAuthority::settle);
+    }
+
+    /** Creates entities that run {@code delivery} after each command to deliver the messages. */
+    public MemoryEntities(MemoryAuthority authority, Consumer<MemoryAuthority> delivery) {
         this.authority = authority;
+        this.delivery = delivery;
     }
 
     /** Cuts off so many of the commands to come, behind some of their events. */
@@ -44,7 +52,7 @@ public final class MemoryEntities implements Entities {
             authority.suffer(Faults.NONE);
             return CompletableFuture.failedFuture(new IOException("told to fail"));
         }
-        authority.settle();
+        delivery.accept(authority);
         var problems = List.copyOf(authority.problems());
         int decided = authority.decided() - before;
         return CompletableFuture.completedFuture(

@@ -10,11 +10,11 @@ import io.selvedge.actors.backup.Rows;
 import io.selvedge.model.Bytes;
 import java.io.IOException;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -56,33 +56,21 @@ final class JournalExporter implements Rows {
     private void readEvents() throws SQLException {
         var sql = "SELECT * FROM event_journal WHERE ordering > ? ORDER BY ordering LIMIT " + PAGE;
         long from = ordering;
-        var events = new TreeMap<Long, Event>();
-        try (var query = connection.prepareStatement(sql)) {
-            query.setLong(1, from);
-            try (var rows = query.executeQuery()) {
-                while (rows.next()) {
-                    ordering = rows.getLong("ordering");
-                    events.put(ordering, event(rows));
-                }
-            }
-        }
+        var events =
+                Sql.query(
+                        connection, sql, row -> Map.entry(row.getLong("ordering"), event(row)), from);
+        ordering = events.isEmpty() ? from : events.getLast().getKey();
         var tags = tags(from, ordering);
-        events.forEach((at, event) -> page.add(tagged(event, tags.get(at))));
+        events.forEach(each -> page.add(tagged(each.getValue(), tags.get(each.getKey()))));
     }
 
     private SortedMap<Long, SortedSet<String>> tags(long after, long to) throws SQLException {
         var tags = new TreeMap<Long, SortedSet<String>>();
         var sql = "SELECT event_id, tag FROM event_tag WHERE event_id > ? AND event_id <= ?";
-        try (var query = connection.prepareStatement(sql)) {
-            query.setLong(1, after);
-            query.setLong(2, to);
-            try (var rows = query.executeQuery()) {
-                while (rows.next()) {
-                    tags.computeIfAbsent(rows.getLong(1), _ -> new TreeSet<>())
-                            .add(rows.getString(2));
-                }
-            }
-        }
+        Sql.query(connection, sql, row -> Map.entry(row.getLong(1), row.getString(2)), after, to)
+                .forEach(tag ->
+                        tags.computeIfAbsent(tag.getKey(), _ -> new TreeSet<>())
+                                .add(tag.getValue()));
         return tags;
     }
 
@@ -93,26 +81,18 @@ final class JournalExporter implements Rows {
                         + " s.persistence_id) ORDER BY persistence_id LIMIT "
                         + PAGE;
         var after = entity == null ? "" : entity;
-        try (var query = connection.prepareStatement(sql)) {
-            query.setString(1, after);
-            readSnapshots(query);
-        }
+        var snapshots = Sql.query(connection, sql, JournalExporter::snapshot, after);
+        page.addAll(snapshots);
+        entity = snapshots.isEmpty() ? after : snapshots.getLast().entity();
     }
 
-    private void readSnapshots(PreparedStatement query) throws SQLException {
-        entity = entity == null ? "" : entity;
-        try (var rows = query.executeQuery()) {
-            while (rows.next()) {
-                entity = rows.getString("persistence_id");
-                page.add(
-                        new Snapshot(
-                                entity,
-                                rows.getLong("sequence_number"),
-                                rows.getLong("created"),
-                                content(rows, "snapshot"),
-                                meta(rows)));
-            }
-        }
+    private static Snapshot snapshot(ResultSet row) throws SQLException {
+        return new Snapshot(
+                row.getString("persistence_id"),
+                row.getLong("sequence_number"),
+                row.getLong("created"),
+                content(row, "snapshot"),
+                meta(row));
     }
 
     private static Event event(ResultSet row) throws SQLException {

@@ -74,15 +74,11 @@ final class JournalImporter implements AutoCloseable {
                 set(event, 11, put.meta());
                 event.addBatch();
                 for (var each : put.tags()) {
-                    tag.setLong(1, ordering);
-                    tag.setString(2, each);
-                    tag.addBatch();
+                    Sql.bind(tag, ordering, each).addBatch();
                 }
             }
             case Snapshot put -> {
-                snapshot.setString(1, put.entity());
-                snapshot.setLong(2, put.number());
-                snapshot.setLong(3, put.writtenAt());
+                Sql.bind(snapshot, put.entity(), put.number(), put.writtenAt());
                 set(snapshot, 4, put.content());
                 set(snapshot, 7, put.meta());
                 snapshot.addBatch();

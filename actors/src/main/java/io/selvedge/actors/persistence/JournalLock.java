@@ -6,7 +6,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Timestamp;
 import java.time.Instant;
-import java.util.ArrayList;
 
 /**
  * A cloud node's place at a journal, held by a connection of its own: the database gives it back
@@ -70,29 +69,17 @@ final class JournalLock implements AutoCloseable {
             statement.execute("SET tcp_keepalives_count = 3");
         }
         var function = claim.isAlone() ? "pg_try_advisory_lock" : "pg_try_advisory_lock_shared";
-        try (var statement = connection.prepareStatement("SELECT " + function + "(?)")) {
-            statement.setLong(1, LOCK);
-            try (var rows = statement.executeQuery()) {
-                if (!rows.next() || !rows.getBoolean(1)) {
-                    throw refused(connector, claim);
-                }
-            }
+        var sql = "SELECT " + function + "(?)";
+        if (!Sql.query(connection, sql, row -> row.getBoolean(1), LOCK).contains(true)) {
+            throw refused(connector, claim);
         }
     }
 
     private JournalException refused(JournalDataSource connector, JournalModeCheck claim)
             throws SQLException {
-        var holders = new ArrayList<String>();
         var sql = "SELECT node FROM authority_seat WHERE alone = ? AND node <> ? ORDER BY node";
-        try (var statement = connection.prepareStatement(sql)) {
-            statement.setBoolean(1, !claim.isAlone());
-            statement.setString(2, claim.node());
-            try (var rows = statement.executeQuery()) {
-                while (rows.next()) {
-                    holders.add(rows.getString(1));
-                }
-            }
-        }
+        var holders =
+                Sql.query(connection, sql, row -> row.getString(1), !claim.isAlone(), claim.node());
         var names = holders.isEmpty() ? "another cloud node" : String.join(" and ", holders);
         return new JournalException(
                 (claim.isAlone()
@@ -107,40 +94,22 @@ final class JournalLock implements AutoCloseable {
 
     private void requireFabric(JournalDataSource connector, JournalModeCheck claim)
             throws SQLException, JournalException {
-        try (var statement =
-                connection.prepareStatement(
-                        "INSERT INTO authority (fabric) SELECT ? WHERE NOT EXISTS (SELECT 1 FROM authority)")) {
-            statement.setString(1, claim.fabric());
-            statement.executeUpdate();
-        }
-        try (var statement = connection.createStatement();
-                var rows = statement.executeQuery("SELECT fabric FROM authority")) {
-            rows.next();
-            if (!rows.getString(1).equals(claim.fabric())) {
-                throw new JournalException(
-                        "%s: %s belongs to the fabric '%s', not to '%s': give each fabric a database of its own"
-                                .formatted(
-                                        JournalSettings.FIELD,
-                                        connector,
-                                        rows.getString(1),
-                                        claim.fabric()));
-            }
+        Sql.update(
+                connection,
+                "INSERT INTO authority (fabric) SELECT ? WHERE NOT EXISTS (SELECT 1 FROM authority)",
+                claim.fabric());
+        var sql = "SELECT fabric FROM authority";
+        var owner = Sql.query(connection, sql, row -> row.getString(1)).getFirst();
+        if (!owner.equals(claim.fabric())) {
+            throw new JournalException(
+                    "%s: %s belongs to the fabric '%s', not to '%s': give each fabric a database of its own"
+                            .formatted(JournalSettings.FIELD, connector, owner, claim.fabric()));
         }
     }
 
     private void sign(JournalModeCheck claim) throws SQLException {
-        try (var delete =
-                connection.prepareStatement("DELETE FROM authority_seat WHERE node = ?")) {
-            delete.setString(1, claim.node());
-            delete.executeUpdate();
-        }
-        try (var insert =
-                connection.prepareStatement(
-                        "INSERT INTO authority_seat (node, alone, taken) VALUES (?, ?, ?)")) {
-            insert.setString(1, claim.node());
-            insert.setBoolean(2, claim.isAlone());
-            insert.setTimestamp(3, Timestamp.from(Instant.now()));
-            insert.executeUpdate();
-        }
+        Sql.update(connection, "DELETE FROM authority_seat WHERE node = ?", claim.node());
+        var sql = "INSERT INTO authority_seat (node, alone, taken) VALUES (?, ?, ?)";
+        Sql.update(connection, sql, claim.node(), claim.isAlone(), Timestamp.from(Instant.now()));
     }
 }

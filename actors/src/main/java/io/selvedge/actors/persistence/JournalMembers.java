@@ -83,21 +83,13 @@ public final class JournalMembers {
 
     private void beat(Connection connection) throws SQLException {
         var sql = "UPDATE authority_seat SET last_member = CURRENT_TIMESTAMP WHERE node = ?";
-        try (var update = connection.prepareStatement(sql)) {
-            update.setString(1, claim.node());
-            update.executeUpdate();
-        }
+        Sql.update(connection, sql, claim.node());
     }
 
     private boolean areOthersSilent(Connection connection) throws SQLException {
         var sql =
                 "SELECT count(*) FROM authority_seat WHERE node <> ? AND last_member >"
                         + " CURRENT_TIMESTAMP - INTERVAL '%d' SECOND".formatted(SILENT_SECONDS);
-        try (var query = connection.prepareStatement(sql)) {
-            query.setString(1, claim.node());
-            try (var rows = query.executeQuery()) {
-                return rows.next() && rows.getLong(1) == 0;
-            }
-        }
+        return Sql.query(connection, sql, row -> row.getLong(1), claim.node()).contains(0L);
     }
 }

@@ -104,15 +104,12 @@ public final class JournalRows {
     private static void requireEmpty(Connection connection, JournalSettings settings)
             throws SQLException, JournalException {
         for (var table : TABLES) {
-            try (var statement = connection.createStatement();
-                    var rows = statement.executeQuery("SELECT count(*) FROM " + table)) {
-                rows.next();
-                long count = rows.getLong(1);
-                if (count > 0) {
-                    throw new JournalException(
-                            "%s: %s holds %d rows of %s already: name an empty one, or move this one away"
-                                    .formatted(JournalSettings.FIELD, settings, count, table));
-                }
+            var sql = "SELECT count(*) FROM " + table;
+            long count = Sql.query(connection, sql, row -> row.getLong(1)).getFirst();
+            if (count > 0) {
+                throw new JournalException(
+                        "%s: %s holds %d rows of %s already: name an empty one, or move this one away"
+                                .formatted(JournalSettings.FIELD, settings, count, table));
             }
         }
     }

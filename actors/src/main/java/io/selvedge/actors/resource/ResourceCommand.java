@@ -6,6 +6,7 @@ import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.model.Payload;
+import io.selvedge.model.ServiceSpec;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.List;
 
@@ -15,7 +16,13 @@ public sealed interface ResourceCommand extends EntityCommand {
     record Declare(IntentVersion mandate, Payload wanted) implements ResourceCommand {
         @Override
         public EntityKind kind() {
-            return NamedKind.of(wanted).entity();
+            return switch (wanted) {
+                case Payload.Community _ -> EntityKind.COMMUNITY;
+                case ServiceSpec _ -> EntityKind.SERVICE;
+                default ->
+                        throw new IllegalArgumentException(
+                                wanted.type() + " has no entity of its own");
+            };
         }
     }
 

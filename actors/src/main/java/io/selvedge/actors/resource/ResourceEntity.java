@@ -7,36 +7,60 @@ import io.selvedge.actors.entity.Decision;
 import io.selvedge.actors.entity.DecisionBuilder;
 import io.selvedge.actors.entity.Entity;
 import io.selvedge.actors.entity.EntityId;
+import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
-import io.selvedge.actors.resource.ResourceState.Removed;
-import io.selvedge.actors.resource.ResourceState.Unknown;
-import io.selvedge.actors.resource.ResourceState.Wanted;
 import io.selvedge.actors.publication.Publication;
 import io.selvedge.actors.publication.PublicationState;
 import io.selvedge.actors.publication.Recovery;
+import io.selvedge.actors.resource.ResourceState.Removed;
+import io.selvedge.actors.resource.ResourceState.Unknown;
+import io.selvedge.actors.resource.ResourceState.Wanted;
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordType;
+import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A record that people name, from its declaration until it is removed: it is published as often as
- * it changes, and once more, empty, when it goes.
+ * The logic that {@link ServiceEntity} and {@link CommunityEntity} share. The entity publishes a
+ * record whenever the declaration of its resource changes, and a final, empty record when the
+ * resource is removed.
  */
-public final class ResourceEntity implements Entity<ResourceCommand, ResourceEvent, ResourceState> {
-    private final NamedKind kind;
+public abstract sealed class ResourceEntity
+        implements Entity<ResourceCommand, ResourceEvent, ResourceState>
+        permits ServiceEntity, CommunityEntity {
+    private final EntityKind kind;
+    private final RecordType type;
     private final String cluster;
     private final String name;
     private final Signer signer;
 
-    public ResourceEntity(NamedKind kind, String cluster, String name, Signer signer) {
+    ResourceEntity(EntityKind kind, RecordType type, String cluster, String name, Signer signer) {
         this.kind = kind;
+        this.type = type;
         this.cluster = cluster;
         this.name = name;
         this.signer = signer;
     }
+
+    /** Returns the scope in which the record of the named resource is published. */
+    abstract Scope recordScope(String name);
+
+    /**
+     * Returns the scope that only the entity of the named resource writes to, or wrote to in an
+     * earlier version. The name of this scope is the subject of the record.
+     */
+    abstract Scope exclusiveScope(String name);
+
+    /**
+     * Returns the empty payload that replaces the last payload after a removal, for nodes that do
+     * not read rosters. Returns null if nothing was published.
+     */
+    abstract @Nullable Payload tombstone(@Nullable Payload last);
 
     @Override
     public ResourceState empty() {
@@ -45,9 +69,9 @@ public final class ResourceEntity implements Entity<ResourceCommand, ResourceEve
 
     @Override
     public Decision<ResourceEvent> decide(ResourceState state, ResourceCommand command) {
-        if (command.kind() != kind.entity()) {
+        if (command.kind() != kind) {
             throw new IllegalArgumentException(
-                    "told to the %s %s: %s".formatted(kind.entity(), name, command));
+                    "told to the %s %s: %s".formatted(kind, name, command));
         }
         var step = new DecisionBuilder<ResourceEvent, ResourceState>(state, this::evolve);
         switch (command) {
@@ -86,7 +110,7 @@ public final class ResourceEntity implements Entity<ResourceCommand, ResourceEve
     /** A loss, until the authority has another epoch for it. */
     @Override
     public List<CommandEnvelope> outstanding(ResourceState state) {
-        return Recovery.behind(cluster, new EntityId(kind.entity(), name), state.published())
+        return Recovery.behind(cluster, new EntityId(kind, name), state.published())
                 .stream()
                 .toList();
     }
@@ -124,18 +148,18 @@ public final class ResourceEntity implements Entity<ResourceCommand, ResourceEve
 
     private void publish(DecisionBuilder<ResourceEvent, ResourceState> step) {
         var published = step.state().published();
-        var scope = kind.own(name);
+        var scope = exclusiveScope(name);
         var edition = new Publication(published, signer, cluster, scope);
         var subject = new Subject(cluster, scope.toString());
         switch (step.state()) {
             case Unknown _ -> {
                 return;
             }
-            case Wanted wanted -> edition.publish(kind.scope(name), subject, wanted.wanted());
+            case Wanted wanted -> edition.publish(recordScope(name), subject, wanted.wanted());
             case Removed _ -> {
-                var last = kind.emptied(published.payload(kind.type(), subject));
+                var last = tombstone(published.payload(type, subject));
                 if (last != null) {
-                    edition.bury(kind.scope(name), subject, last);
+                    edition.bury(recordScope(name), subject, last);
                 }
             }
         }

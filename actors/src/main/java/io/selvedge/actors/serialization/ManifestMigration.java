@@ -27,7 +27,9 @@ public final class ManifestMigration extends JacksonMigration {
                     "io.selvedge.actors.community.CommunityEvent", ResourceEvent.class,
                     "io.selvedge.actors.community.CommunityState", ResourceState.class,
                     "io.selvedge.actors.service.ServiceEvent", ResourceEvent.class,
-                    "io.selvedge.actors.service.ServiceState", ResourceState.class);
+                    "io.selvedge.actors.service.ServiceState", ResourceState.class,
+                    "io.selvedge.actors.named.NamedEvent", ResourceEvent.class,
+                    "io.selvedge.actors.named.NamedState", ResourceState.class);
 
     /** What has Akka ask here for each former name. */
     static Config settings() {

@@ -28,13 +28,13 @@ class ServiceOfAFormerVersionTest {
                     .reachedBy(List.of(IpAddress.parse("10.96.0.5")), new TreeSet<>());
 
     private final Signer signer = new CheapSigner(Wishes.keys(99, 0).recordKey());
-    private final ResourceEntity entity = new ResourceEntity(NamedKind.SERVICE, "beijing", TILL, signer);
+    private final ServiceEntity entity = new ServiceEntity("beijing", TILL, signer);
 
     @Test
     void itMovesToItsShelfOnceAndStaysThereWhenItIsGone() {
         var state = entity.evolve(entity.empty(), new ResourceEvent.Declared(MANDATE, SPEC));
         var former =
-                new Publication(state.published(), signer, "beijing", NamedKind.SERVICE.own(TILL));
+                new Publication(state.published(), signer, "beijing", entity.exclusiveScope(TILL));
         former.publish(ServiceParts.subject("beijing", TILL), SPEC);
         for (var record : former.records()) {
             state = entity.evolve(state, new ResourceEvent.Published(record));

@@ -16,9 +16,9 @@ import com.typesafe.config.ConfigFactory;
 import io.selvedge.actors.authority.Journals;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.fabric.FabricEvent;
+import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.actors.resource.ResourceState;
-import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.tunnel.TunnelEvent;
 import io.selvedge.model.Report;
 import java.io.IOException;
@@ -164,6 +164,12 @@ class GoldenEventsTest {
                     io.selvedge.actors.community.CommunityState$Unknown | {"state":"unknown",STAND}
                     io.selvedge.actors.community.CommunityState$Wanted | {"state":"wanted",MANDATE,"community":{"name":"line","members":["beijing/uid-1"]},STAND}
                     io.selvedge.actors.service.ServiceState$Removed | {"state":"removed",MANDATE,STAND}
+                    io.selvedge.actors.named.NamedState$Unknown | {"state":"unknown",STAND}
+                    io.selvedge.actors.named.NamedState$Wanted | {"state":"wanted",MANDATE,"community":{"name":"line","members":["beijing/uid-1"]},STAND}
+                    io.selvedge.actors.named.NamedState$Removed | {"state":"removed",MANDATE,STAND}
+                    io.selvedge.actors.resource.ResourceState$Unknown | {"state":"unknown",STAND}
+                    io.selvedge.actors.resource.ResourceState$Wanted | {"state":"wanted",MANDATE,"community":{"name":"line","members":["beijing/uid-1"]},STAND}
+                    io.selvedge.actors.resource.ResourceState$Removed | {"state":"removed",MANDATE,STAND}
                     """)
     void snapshotsOfNamedRecordsAreReadForEver(String manifest, String text)
             throws NotSerializableException {

@@ -7,14 +7,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.intent.Declared;
+import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.IntentSource;
-import io.selvedge.kube.client.ApiAccess;
 import io.selvedge.intent.kubernetes.ClusterVersionFile;
-import io.selvedge.intent.kubernetes.IntentKind;
 import io.selvedge.intent.kubernetes.KubernetesIntentSource;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.intent.manifest.IntentSourceContract;
 import io.selvedge.intent.manifest.IntentTexts;
+import io.selvedge.kube.client.ApiAccess;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.intent.Declared;
-import io.selvedge.kube.status.KubernetesStatus;
+import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.kubernetes.ClusterVersionFile;
-import io.selvedge.intent.kubernetes.IntentKind;
 import io.selvedge.intent.kubernetes.KubernetesIntentSource;
 import io.selvedge.intent.manifest.EffectiveIntent;
 import io.selvedge.intent.manifest.IntentTexts;
+import io.selvedge.kube.status.KubernetesStatus;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

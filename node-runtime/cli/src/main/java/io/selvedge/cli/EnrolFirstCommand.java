@@ -4,9 +4,9 @@ package io.selvedge.cli;
 
 import io.selvedge.cli.support.CommandSummary;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.kube.setup.ClusterClient;
-import io.selvedge.kube.setup.FirstConnector;
 import io.selvedge.kube.client.ApiAccess;
+import io.selvedge.kube.client.ClusterClient;
+import io.selvedge.kube.setup.FirstConnector;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -2,14 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.apply;
 
-import io.selvedge.intent.Declared;
-import io.selvedge.intent.IntentResult;
-import io.selvedge.intent.ManifestError;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.dryrun.Forecast;
 import io.selvedge.dryrun.WhatIf;
-import io.selvedge.intent.manifest.EffectiveIntent;
+import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.directory.FolderChange;
 import io.selvedge.intent.directory.FolderSnapshot;
 import io.selvedge.model.Intent;
@@ -74,21 +72,13 @@ public record ProposedChange(
     private static ProposedChange of(
             ManifestLocation place, FolderSnapshot before, FolderChange change) {
         var standing = place.standing();
+        var manifests = place.manifests();
         return new ProposedChange(
                 place,
                 before,
                 change,
-                look(place, standing, before),
-                look(place, standing, change.over(before)));
-    }
-
-    private static IntentResult look(
-            ManifestLocation place, EffectiveIntent standing, FolderSnapshot files) {
-        var manifests = place.manifests();
-        return switch (manifests.declared(files)) {
-            case Declared.Unreadable(var reason) -> new IntentResult.Unreadable(reason);
-            case Declared.Whole whole -> standing.look(manifests.name(), whole);
-        };
+                standing.look(manifests.name(), manifests.declared(before)),
+                standing.look(manifests.name(), manifests.declared(change.over(before))));
     }
 
     /** Whether there is a node of this name, before or after. */

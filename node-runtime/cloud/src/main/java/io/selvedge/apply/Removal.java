@@ -2,17 +2,18 @@
 // Copyright the Selvedge authors
 package io.selvedge.apply;
 
-import io.selvedge.intent.Declaration;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
+import io.selvedge.intent.Declaration;
+import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.directory.FolderChange;
 import io.selvedge.intent.directory.FolderSnapshot;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,24 +21,13 @@ import org.jspecify.annotations.Nullable;
  * its file is cut out with its document, when that leaves all others word for word.
  */
 final class Removal {
-    private static final List<String> KINDS =
-            List.of(
-                    "Node",
-                    "Community",
-                    "Fabric",
-                    "Service",
-                    "EndpointSlice",
-                    "Cluster",
-                    "ServiceCIDR",
-                    "IPPool",
-                    "IPAMBlock");
-
     private Removal() {}
 
     /** The kind that somebody means, one or many; null when there is none of that name. */
     static @Nullable String kind(String said) {
         var one = said.toLowerCase(Locale.ROOT).replaceFirst("ies$", "y").replaceFirst("s$", "");
-        return KINDS.stream()
+        return Stream.of(IntentKind.values())
+                .map(IntentKind::title)
                 .filter(kind -> kind.toLowerCase(Locale.ROOT).equals(one))
                 .findFirst()
                 .orElse(null);

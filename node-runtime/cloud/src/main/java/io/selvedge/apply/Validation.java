@@ -2,21 +2,18 @@
 // Copyright the Selvedge authors
 package io.selvedge.apply;
 
-import io.selvedge.intent.Declaration;
 import io.selvedge.intent.Declaration.OfFabric;
 import io.selvedge.intent.Declaration.OfNode;
 import io.selvedge.intent.Declared;
-import io.selvedge.intent.IntentAssembly;
-import io.selvedge.intent.LastGood;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.directory.FolderChange;
 import io.selvedge.intent.directory.FolderIntent;
+import io.selvedge.intent.manifest.EffectiveIntent;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
-import java.util.TreeMap;
 
 /**
  * What is wrong with manifests.
@@ -58,12 +55,8 @@ public record Validation(List<String> errors, String good, List<String> notes) {
                             .formatted(GivenManifests.name(path)),
                     notes);
         }
-        var hosts = new TreeMap<String, List<IpAddress>>();
-        whole.declarations().stream()
-                .flatMap(Declaration::hosts)
-                .forEach(host -> hosts.put(host, List.of(SOME)));
         var name = String.valueOf(path.getFileName());
-        var reading = IntentAssembly.assemble(name, whole, LastGood.NOTHING.with(hosts));
+        var reading = EffectiveIntent.assembleWithoutFallback(name, whole, _ -> List.of(SOME));
         return new Validation(
                 says(reading.errors()),
                 GivenManifests.name(path) + " is a fabric, and good",

@@ -2,25 +2,23 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
-import io.selvedge.authority.files.AuthorityFolders;
-import io.selvedge.authority.files.RecordKeyFile;
-import io.selvedge.authority.files.RegistrationsFolder;
-
 import io.selvedge.actors.authority.EntityCores;
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.actors.behavior.IntentReconciler.Wish;
 import io.selvedge.actors.behavior.LocalEntities;
-import io.selvedge.intent.IntentResult;
-import io.selvedge.intent.ManifestError;
-import io.selvedge.intent.ReservedCidrs;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalException;
 import io.selvedge.actors.persistence.JournalModeCheck;
 import io.selvedge.actors.persistence.JournalSettings;
+import io.selvedge.authority.files.AuthorityFolders;
+import io.selvedge.authority.files.RecordKeyFile;
+import io.selvedge.authority.files.RegistrationsFolder;
+import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.ManifestError;
+import io.selvedge.intent.ReservedCidrs;
 import io.selvedge.intent.directory.FolderIntent;
 import io.selvedge.intent.manifest.LastGoodFile;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.TrustBundle;
@@ -28,6 +26,7 @@ import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.SignedRecords;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -56,10 +55,7 @@ public final class Enrolment {
 
             /** What every node with a grant has been granted. */
             public List<NodeGrant> grants() {
-                return payloads(published).stream()
-                        .filter(NodeGrant.class::isInstance)
-                        .map(NodeGrant.class::cast)
-                        .toList();
+                return SignedRecords.payloads(published, NodeGrant.class);
             }
         }
 
@@ -123,10 +119,8 @@ public final class Enrolment {
      */
     public static List<SignedRecord> recordsFor(String node, Collection<SignedRecord> published) {
         var connectors = new TreeSet<Subject>();
-        for (var payload : payloads(published)) {
-            if (payload instanceof FabricSettings settings) {
-                connectors.addAll(settings.connectors().keySet());
-            }
+        for (var settings : SignedRecords.payloads(published, FabricSettings.class)) {
+            connectors.addAll(settings.connectors().keySet());
         }
         return published.stream().filter(record -> concerns(record, node, connectors)).toList();
     }
@@ -141,12 +135,5 @@ public final class Enrolment {
                             || connectors.contains(record.header().subject());
             case null, default -> false;
         };
-    }
-
-    private static List<Payload> payloads(Collection<SignedRecord> records) {
-        return records.stream()
-                .flatMap(record -> record.statement().stream())
-                .map(DecodedRecord::payload)
-                .toList();
     }
 }

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * The authority's files: its key, the registrations of nodes, and the records that a node is
- * enrolled with. {@link io.selvedge.authority.CloudAuthority} is the whole of it for a running
- * cloud node, {@link io.selvedge.authority.Enrolment} for one step offline.
+ * The control loop of the authority. {@link io.selvedge.authority.CloudAuthority} starts the
+ * journal, the entities and the API on a cloud node, and {@link
+ * io.selvedge.authority.IntentController} sends the intent to the entities. {@link
+ * io.selvedge.authority.Enrolment} runs one pass of the loop without a running node.
  */
 @NullMarked
 package io.selvedge.authority;

@@ -5,17 +5,13 @@ package io.selvedge.dryrun;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.MemoryAuthority;
 import io.selvedge.actors.authority.RebuiltJournal;
-import io.selvedge.actors.behavior.Entities;
-import io.selvedge.actors.behavior.EntityMessage.Outcome;
 import io.selvedge.actors.behavior.IntentReconciler;
-import io.selvedge.actors.entity.CommandEnvelope;
-import io.selvedge.actors.entity.EntityId;
-import io.selvedge.actors.entity.Query;
-import io.selvedge.actors.entity.QueryResult;
+import io.selvedge.actors.behavior.MemoryEntities;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Intent;
 import io.selvedge.model.RecordKey;
 import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.record.SignedRecords;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
@@ -24,8 +20,6 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 
 /** The authority of a fabric in memory, to be told one intent after the other. */
 final class DryRunAuthority {
@@ -45,28 +39,9 @@ final class DryRunAuthority {
                             ground.cluster(), ground.root(), ground.authority(), ground.held());
             authority.restore(journal.history());
         }
-        this.feed = new IntentReconciler(new PromptEntities(authority), ground.cluster(), random);
-    }
-
-    /** Nothing is lost between them, so nobody need repeat anything. */
-    private record PromptEntities(MemoryAuthority authority) implements Entities {
-        @Override
-        public CompletionStage<Outcome> send(CommandEnvelope envelope) {
-            int before = authority.decided();
-            authority.send(envelope);
-            authority.deliver();
-            return CompletableFuture.completedFuture(
-                    new Outcome(
-                            authority.decided() - before,
-                            List.copyOf(authority.problems()),
-                            List.of(),
-                            authority.receipt(envelope)));
-        }
-
-        @Override
-        public <R extends QueryResult> CompletionStage<R> ask(EntityId entity, Query<R> query) {
-            return CompletableFuture.completedFuture(authority.query(entity, query));
-        }
+        // No message is lost in a dry run, so no entity has to repeat its commands.
+        var entities = new MemoryEntities(authority, MemoryAuthority::deliver);
+        this.feed = new IntentReconciler(entities, ground.cluster(), random);
     }
 
     /** Signs nothing that anybody could take for the authority's word. */
@@ -89,9 +64,8 @@ final class DryRunAuthority {
 
     /** What is there before anything is said. */
     Scene before() {
-        var said = new ArrayList<DecodedRecord>();
-        ground.held().forEach(record -> record.statement().ifPresent(said::add));
-        return new Scene(View.of(said, ground.root()), new TreeSet<>());
+        var view = View.of(SignedRecords.decoded(ground.held()), ground.root());
+        return new Scene(view, new TreeSet<>());
     }
 
     Scene play(Intent intent, SortedMap<String, NodeKeys> keys) {

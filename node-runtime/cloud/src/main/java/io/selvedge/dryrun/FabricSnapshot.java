@@ -10,11 +10,11 @@ import io.selvedge.model.Payload.TrustBundle;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
-import io.selvedge.model.Slot;
 import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.SignedRecords;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -39,19 +39,8 @@ public record FabricSnapshot(
         List<SignedRecord> held,
         SortedMap<String, NodeKeys> keys) {
     public FabricSnapshot {
-        held = newest(held);
+        held = SignedRecords.newest(held);
         keys = Collections.unmodifiableSortedMap(new TreeMap<>(keys));
-    }
-
-    private static List<SignedRecord> newest(List<SignedRecord> held) {
-        var newest = new TreeMap<Slot, SignedRecord>();
-        held.forEach(record ->
-                newest.merge(
-                        record.slot(),
-                        record,
-                        (one, other) ->
-                                one.version().compareTo(other.version()) >= 0 ? one : other));
-        return List.copyOf(newest.values());
     }
 
     /** Whether the authority published the fabric's settings already. */
@@ -64,13 +53,7 @@ public record FabricSnapshot(
     /** The names of the nodes that were ever granted anything. */
     SortedSet<String> granted() {
         var names = new TreeSet<String>();
-        held.stream()
-                .flatMap(record -> record.statement().stream())
-                .forEach(said -> {
-                    if (said.payload() instanceof NodeGrant grant) {
-                        names.add(grant.name());
-                    }
-                });
+        SignedRecords.payloads(held, NodeGrant.class).forEach(grant -> names.add(grant.name()));
         return names;
     }
 

@@ -3,10 +3,9 @@
 package io.selvedge.enrollment;
 
 import io.selvedge.actors.allocation.NodeKeys;
-import io.selvedge.intent.Declared;
-import io.selvedge.intent.IntentResult;
 import io.selvedge.authority.files.RegistrationsFolder;
 import io.selvedge.disk.SecretFolder;
+import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.directory.FolderIntent;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload;
@@ -90,12 +89,7 @@ public record NodeEnrolment(AuthorityFolder authority, Path manifests, GrantIssu
         var reading =
                 manifests.equals(authority.folder())
                         ? authority.standing().kept(folder.name())
-                        : switch (folder.declared()) {
-                            case Declared.Unreadable(var reason) ->
-                                    new IntentResult.Unreadable(reason);
-                            case Declared.Whole whole ->
-                                    authority.standing().look(folder.name(), whole);
-                        };
+                        : authority.standing().look(folder.name(), folder.declared());
         return switch (reading) {
             case IntentResult.Loaded(var loaded, _, _) -> loaded;
             case IntentResult.Unreadable(var reason) -> throw new IOException(reason);

@@ -70,9 +70,7 @@ final class CloudAssembly {
     }
 
     SortedSet<Cidr> podCidrs(OfNode node) {
-        return node.podCidrsUnder(fabric.cni()).stream()
-                .map(Located::value)
-                .collect(Collectors.toCollection(TreeSet::new));
+        return Located.values(node.podCidrsUnder(fabric.cni()));
     }
 
     CloudAccess access(OfNode node) {
@@ -129,11 +127,7 @@ final class CloudAssembly {
                                     .noneMatch(pool -> pool.value().cidr().overlaps(block)))
                     .forEach(pools::add);
         }
-        return Cidr.common(
-                pools,
-                fabric.clusterCidrs().stream()
-                        .map(Located::value)
-                        .collect(Collectors.toCollection(TreeSet::new)));
+        return Cidr.common(pools, Located.values(fabric.clusterCidrs()));
     }
 
     /** A connector takes the first address of each cluster CIDR that it has none of. */

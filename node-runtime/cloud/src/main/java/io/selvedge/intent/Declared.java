@@ -3,19 +3,22 @@
 package io.selvedge.intent;
 
 import java.util.List;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /** What a source says is wanted: single objects, none of them held against another yet. */
 public sealed interface Declared {
     /** All that the source holds. */
     record Whole(List<Declaration> declarations, List<Rejection> rejections) implements Declared {
-        private static final Set<String> OTHERS =
-                Set.of("Service", "EndpointSlice", "Cluster", "IPPool", "IPAMBlock", "ServiceCIDR");
-
         public Whole {
             declarations = List.copyOf(declarations);
             rejections = List.copyOf(rejections);
+        }
+
+        /** Joins the declarations and rejections of several files or objects, in order. */
+        public static Whole concat(List<Whole> parts) {
+            return new Whole(
+                    parts.stream().flatMap(part -> part.declarations.stream()).toList(),
+                    parts.stream().flatMap(part -> part.rejections.stream()).toList());
         }
 
         /** The Fabric, Nodes and Communities alone: no error of others can end a node. */
@@ -33,7 +36,8 @@ public sealed interface Declared {
         }
 
         private static boolean isVital(String key) {
-            return OTHERS.stream().noneMatch(kind -> key.startsWith(kind + " "));
+            return Stream.of(IntentKind.values())
+                    .noneMatch(kind -> !kind.isVital() && key.startsWith(kind.title() + " "));
         }
     }
 

@@ -257,10 +257,10 @@ public final class IntentAssembly {
                 new Intent(
                         new FabricIntent(
                                 fabric.cluster(),
-                                values(fabric.clusterCidrs()),
-                                values(fabric.serviceCidrs()),
+                                Located.values(fabric.clusterCidrs()),
+                                Located.values(fabric.serviceCidrs()),
                                 connectors,
-                                values(fabric.podPools()),
+                                Located.values(fabric.podPools()),
                                 fabric.fabricCidr() == null ? null : fabric.fabricCidr().value(),
                                 cloud.network(),
                                 fabric.ports()),
@@ -356,11 +356,5 @@ public final class IntentAssembly {
             }
         }
         return known;
-    }
-
-    private static <T> SortedSet<T> values(Collection<Located<T>> located) {
-        var values = new TreeSet<T>();
-        located.forEach(each -> values.add(each.value()));
-        return values;
     }
 }

@@ -2,5 +2,15 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
+import java.util.Collection;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
 /** A value together with the place that declares it. */
-public record Located<T>(T value, SourceLocation place) {}
+public record Located<T>(T value, SourceLocation place) {
+    /** Returns the values in their natural order, without locations and duplicates. */
+    public static <T extends Comparable<T>> SortedSet<T> values(Collection<Located<T>> located) {
+        return located.stream().map(Located::value).collect(Collectors.toCollection(TreeSet::new));
+    }
+}

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority.files;
 
+import io.selvedge.intent.IntentKind;
 import io.selvedge.kube.client.ApiAccess;
-import io.selvedge.intent.kubernetes.IntentKind;
 import java.nio.file.Path;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;

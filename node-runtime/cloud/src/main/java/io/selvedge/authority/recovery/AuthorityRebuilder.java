@@ -2,17 +2,16 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority.recovery;
 
-import io.selvedge.authority.Enrolment;
-import io.selvedge.authority.files.AuthorityFolders;
-import io.selvedge.authority.files.OfflineRoot;
-import io.selvedge.authority.files.RecordKeyFile;
-
 import akka.actor.ActorSystem;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.RebuiltJournal;
 import io.selvedge.actors.backup.Row;
 import io.selvedge.actors.backup.Rows;
 import io.selvedge.actors.serialization.EventRows;
+import io.selvedge.authority.Enrolment;
+import io.selvedge.authority.files.AuthorityFolders;
+import io.selvedge.authority.files.OfflineRoot;
+import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload.FabricSettings;
@@ -22,16 +21,15 @@ import io.selvedge.model.Payload.TrustBundle.Authority;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
-import io.selvedge.model.Slot;
 import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
 import io.selvedge.node.store.RecordBundleFile;
 import io.selvedge.node.store.RecordFile;
 import io.selvedge.pki.RecordKeys;
-import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.SignedRecords;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -112,7 +110,7 @@ public record AuthorityRebuilder(AuthorityLocation place, List<SignedRecord> hel
         var authority = RecordKeyFile.read(place.key()).key();
         var view = view();
         var registered = new TreeMap<String, NodeKeys>();
-        for (var said : statements()) {
+        for (var said : SignedRecords.decoded(held)) {
             var believed = view.grant(said.header().subject());
             if (believed != null && believed.payload().equals(said.payload())) {
                 var grant = believed.payload();
@@ -133,7 +131,7 @@ public record AuthorityRebuilder(AuthorityLocation place, List<SignedRecord> hel
     public SortedMap<String, SortedSet<RecordKey>> revoked() {
         var view = view();
         var revoked = new TreeMap<String, SortedSet<RecordKey>>();
-        for (var said : statements()) {
+        for (var said : SignedRecords.decoded(held)) {
             if (said.payload() instanceof Revocation word
                     && view.isAuthority(said.header().writer())
                     && view.isRevoked(word.revoked())) {
@@ -267,18 +265,14 @@ public record AuthorityRebuilder(AuthorityLocation place, List<SignedRecord> hel
      */
     public void enrol(Retirement retirement) throws IOException {
         var then = view().with(retirement.word());
-        var newest = new TreeMap<Slot, SignedRecord>();
-        for (var record : held) {
+        var trusted = new ArrayList<>(held);
+        trusted.removeIf(record -> {
             var writer = record.header().writer();
-            if (then.isAuthority(writer) && !then.isRevoked(writer)) {
-                newest.merge(
-                        record.slot(),
-                        record,
-                        (a, b) -> a.version().compareTo(b.version()) >= 0 ? a : b);
-            }
-        }
-        var records = new ArrayList<>(Enrolment.recordsFor(place.node(), newest.values()));
-        newest.values().stream()
+            return !then.isAuthority(writer) || then.isRevoked(writer);
+        });
+        var newest = SignedRecords.newest(trusted);
+        var records = new ArrayList<>(Enrolment.recordsFor(place.node(), newest));
+        newest.stream()
                 .filter(record -> record.header().type().equals(RecordType.REVOCATION))
                 .filter(record -> record.header().writer().equals(place.root()))
                 .filter(record -> !record.slot().equals(retirement.word().slot()))
@@ -291,7 +285,7 @@ public record AuthorityRebuilder(AuthorityLocation place, List<SignedRecord> hel
     private RecordKey authority() throws IOException {
         var rulers = rulers(view());
         var writers =
-                statements().stream()
+                SignedRecords.decoded(held).stream()
                         .filter(said -> said.payload() instanceof FabricSettings)
                         .map(said -> said.header().writer())
                         .collect(Collectors.toSet());
@@ -332,11 +326,7 @@ public record AuthorityRebuilder(AuthorityLocation place, List<SignedRecord> hel
     }
 
     private View view() {
-        return View.of(statements(), place.root());
-    }
-
-    private List<DecodedRecord> statements() {
-        return held.stream().flatMap(record -> record.statement().stream()).toList();
+        return View.of(SignedRecords.decoded(held), place.root());
     }
 
     private void requireRoot(RecordSigner root) throws IOException {

@@ -2,21 +2,18 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.directory;
 
-import io.selvedge.intent.manifest.HostResolver;
-import io.selvedge.intent.manifest.ManifestReader;
-import io.selvedge.intent.manifest.YamlField;
-
 import io.selvedge.intent.Declaration;
 import io.selvedge.intent.Declared;
 import io.selvedge.intent.Declared.Rejection;
-import io.selvedge.intent.IntentAssembly;
 import io.selvedge.intent.IntentResult;
-import io.selvedge.intent.LastGood;
 import io.selvedge.intent.SourceLocation;
+import io.selvedge.intent.manifest.EffectiveIntent;
+import io.selvedge.intent.manifest.HostResolver;
+import io.selvedge.intent.manifest.ManifestReader;
+import io.selvedge.intent.manifest.YamlField;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.TreeMap;
 
 /**
  * The intent that a folder of manifests states, read as a whole: {@code *.yaml}, {@code *.yml} and
@@ -55,12 +52,8 @@ public record FolderIntent(Path folder) {
     public IntentResult read(HostResolver resolver) {
         return switch (declared()) {
             case Declared.Unreadable(var reason) -> new IntentResult.Unreadable(reason);
-            case Declared.Whole whole -> {
-                var hosts = whole.declarations().stream().flatMap(Declaration::hosts);
-                var addresses = resolver.resolveAll(hosts.toList(), new TreeMap<>());
-                yield IntentAssembly.assemble(name(), whole, LastGood.NOTHING.with(addresses))
-                        .orNothing();
-            }
+            case Declared.Whole whole ->
+                    EffectiveIntent.assembleWithoutFallback(name(), whole, resolver).orNothing();
         };
     }
 

@@ -3,19 +3,14 @@
 package io.selvedge.intent.kubernetes;
 
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
-import io.fabric8.kubernetes.api.model.GenericKubernetesResourceList;
-import io.fabric8.kubernetes.api.model.ListOptions;
-import io.fabric8.kubernetes.api.model.ListOptionsBuilder;
-import io.fabric8.kubernetes.client.Config;
-import io.fabric8.kubernetes.client.KubernetesClient;
-import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.kubernetes.client.KubernetesClientException;
-import io.fabric8.kubernetes.client.Watch;
 import io.fabric8.kubernetes.client.Watcher;
 import io.fabric8.kubernetes.client.WatcherException;
-import io.fabric8.kubernetes.client.dsl.AnyNamespaceOperation;
-import io.fabric8.kubernetes.client.dsl.Resource;
+import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.manifest.ManifestReader;
+import io.selvedge.kube.client.ApiAccess;
+import io.selvedge.kube.client.ClusterClient;
+import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,16 +33,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class ApiSession implements AutoCloseable {
     private static final long PAGE = 250;
-    private static final long WATCH_SECONDS = 600;
-    private static final ListOptions ONE = new ListOptionsBuilder().withLimit(1L).build();
 
     /** How many beats pass before it is asked for the kinds that it had not, or denied. */
     private static final int MISSING_BEATS = 10;
 
-    private final KubernetesClient client;
+    private final ClusterClient client;
     private final ObjectListener listener;
     private final BlockingQueue<Heard> heard = new LinkedBlockingQueue<>();
-    private final List<Watch> watches = new ArrayList<>();
     private final EnumSet<IntentKind> missing = EnumSet.noneOf(IntentKind.class);
     private long newest;
     private @Nullable Thread heart;
@@ -64,9 +56,9 @@ final class ApiSession implements AutoCloseable {
         record Alive(long version) implements Heard {}
     }
 
-    ApiSession(Config config, ObjectListener listener) {
+    ApiSession(ApiAccess access, ObjectListener listener) throws IOException {
         this.listener = listener;
-        client = new KubernetesClientBuilder().withConfig(config).build();
+        client = new ClusterClient(access);
     }
 
     BlockingQueue<Heard> heard() {
@@ -83,24 +75,11 @@ final class ApiSession implements AutoCloseable {
     WatchUpdate list(IntentKind kind) {
         var objects = new ArrayList<CachedObject>();
         try {
-            GenericKubernetesResourceList page;
-            String next = null;
-            do {
-                page =
-                        page(
-                                kind,
-                                new ListOptionsBuilder()
-                                        .withLimit(PAGE)
-                                        .withContinue(next)
-                                        .build());
-                page.getItems().forEach(object -> objects.add(served(kind, object)));
-                next = page.getMetadata().getContinue();
-            } while (next != null && !next.isEmpty());
-            newest = version(page);
+            newest = client.list(kind, PAGE, object -> objects.add(served(kind, object)));
         } catch (KubernetesClientException failed) {
             boolean isDenied = isForbidden(failed) && !kind.isVital();
             if (!isDenied && !(isNotFound(failed) && kind.mayBeMissing())) {
-                throw failed;
+                throw withCrdHint(kind, failed);
             }
             missing.add(kind);
             if (isDenied) {
@@ -119,27 +98,22 @@ final class ApiSession implements AutoCloseable {
      */
     void listen(Set<IntentKind> kinds, ToLongFunction<IntentKind> known, Duration beat) {
         for (var kind : kinds) {
-            if (missing.contains(kind)) {
-                continue;
+            if (!missing.contains(kind)) {
+                client.watch(
+                        kind,
+                        known.applyAsLong(kind),
+                        (action, object) -> onEvent(kind, action, object),
+                        cause -> heard.add(new Heard.Ended(cause)));
             }
-            var options =
-                    new ListOptionsBuilder()
-                            .withResourceVersion(Long.toString(known.applyAsLong(kind)))
-                            .withAllowWatchBookmarks(true)
-                            .withTimeoutSeconds(WATCH_SECONDS)
-                            .build();
-            watches.add(objects(kind).watch(options, new Ear(kind)));
         }
         heart = Thread.ofVirtual().name("kubernetes-heart").start(() -> beat(beat));
     }
 
-    /** The client alone would leave its connections open for as long as the server likes. */
     @Override
     public void close() {
         if (heart != null) {
             heart.interrupt();
         }
-        watches.forEach(Watch::close);
         client.close();
     }
 
@@ -147,13 +121,14 @@ final class ApiSession implements AutoCloseable {
         try {
             for (int beats = 1; true; beats++) {
                 Thread.sleep(beat);
-                heard.add(new Heard.Alive(version(page(IntentKind.FABRIC, ONE))));
+                heard.add(new Heard.Alive(client.currentVersion(IntentKind.FABRIC)));
                 if (beats % MISSING_BEATS == 0 && missing.stream().anyMatch(this::isServed)) {
                     heard.add(new Heard.Ended(new WatcherException("it has more kinds")));
                 }
             }
         } catch (RuntimeException failed) {
-            refusal = failed; // Whoever misses the next beats gives the session up.
+            // The intent source closes the session when the next heartbeats are missing.
+            refusal = withCrdHint(IntentKind.FABRIC, failed);
         } catch (InterruptedException closed) {
             // Nobody waits for another.
         }
@@ -161,7 +136,7 @@ final class ApiSession implements AutoCloseable {
 
     private boolean isServed(IntentKind kind) {
         try {
-            objects(kind).list(ONE);
+            client.currentVersion(kind);
             return true;
         } catch (KubernetesClientException failed) {
             if (isNotFound(failed) || isForbidden(failed)) {
@@ -179,35 +154,14 @@ final class ApiSession implements AutoCloseable {
         return failed.getCode() == HttpURLConnection.HTTP_FORBIDDEN;
     }
 
-    private GenericKubernetesResourceList page(IntentKind kind, ListOptions options) {
-        try {
-            return objects(kind).list(options);
-        } catch (KubernetesClientException failed) {
-            if (isNotFound(failed) && !kind.mayBeMissing()) {
-                throw new KubernetesClientException(
+    /** Replaces a 404 for a required kind with an error that explains how to install the CRDs. */
+    private static RuntimeException withCrdHint(IntentKind kind, RuntimeException failed) {
+        return failed instanceof KubernetesClientException error && isNotFound(error)
+                ? new KubernetesClientException(
                         "it has no %s; kubectl apply -f deploy/chart/crds"
                                 .formatted(kind.fullName()),
-                        failed);
-            }
-            throw failed;
-        }
-    }
-
-    /** What stands between us and the server may answer with a list that is none. */
-    private static long version(GenericKubernetesResourceList page) {
-        var version = page.getMetadata() == null ? null : page.getMetadata().getResourceVersion();
-        if (version == null || version.isEmpty()) {
-            throw new KubernetesClientException("its list has no version, and may not be complete");
-        }
-        return Long.parseLong(version);
-    }
-
-    private AnyNamespaceOperation<
-                    GenericKubernetesResource,
-                    GenericKubernetesResourceList,
-                    Resource<GenericKubernetesResource>>
-            objects(IntentKind kind) {
-        return client.genericKubernetesResources(kind.resource()).inAnyNamespace();
+                        failed)
+                : failed;
     }
 
     private CachedObject served(IntentKind kind, GenericKubernetesResource object) {
@@ -252,45 +206,21 @@ final class ApiSession implements AutoCloseable {
         return texts == null ? Map.of() : texts;
     }
 
-    /** Takes what a watch says, on the client's threads. */
-    private final class Ear implements Watcher<GenericKubernetesResource> {
-        private final IntentKind kind;
-
-        Ear(IntentKind kind) {
-            this.kind = kind;
-        }
-
-        /** The client would drop news that cannot be read, and go on. */
-        @Override
-        public void eventReceived(Action action, GenericKubernetesResource object) {
-            try {
-                hear(action, object);
-            } catch (RuntimeException | StackOverflowError | OutOfMemoryError failed) {
-                onClose(new WatcherException("cannot read what it says", failed));
-            }
-        }
-
-        private void hear(Action action, GenericKubernetesResource object) {
-            switch (action) {
-                case ADDED, MODIFIED -> news(new WatchUpdate.Changed(served(kind, object)));
-                case DELETED -> {
-                    var name = name(kind, object);
-                    listener.gone(kind, name);
-                    news(new WatchUpdate.Deleted(name, version(object)));
-                }
-                case BOOKMARK -> news(new WatchUpdate.AsOf(version(object)));
-                // The client closes such a watch, and says why then.
-                case ERROR -> {}
-            }
-        }
-
-        private void news(WatchUpdate news) {
-            heard.add(new Heard.News(kind, news));
-        }
-
-        @Override
-        public void onClose(WatcherException cause) {
-            heard.add(new Heard.Ended(cause));
+    private void onEvent(IntentKind kind, Watcher.Action action, GenericKubernetesResource object) {
+        var update =
+                switch (action) {
+                    case ADDED, MODIFIED -> new WatchUpdate.Changed(served(kind, object));
+                    case DELETED -> {
+                        var name = name(kind, object);
+                        listener.gone(kind, name);
+                        yield new WatchUpdate.Deleted(name, version(object));
+                    }
+                    case BOOKMARK -> new WatchUpdate.AsOf(version(object));
+                    // The client closes such a watch, and says why then.
+                    case ERROR -> null;
+                };
+        if (update != null) {
+            heard.add(new Heard.News(kind, update));
         }
     }
 }

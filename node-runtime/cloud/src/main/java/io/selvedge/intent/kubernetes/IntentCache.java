@@ -5,6 +5,7 @@ package io.selvedge.intent.kubernetes;
 import io.selvedge.intent.Declaration;
 import io.selvedge.intent.Declared;
 import io.selvedge.intent.Declared.Rejection;
+import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.SourceLocation;
 import io.selvedge.intent.kubernetes.ObjectCache.Doubt;
 import java.time.Instant;

@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.kubernetes;
 
-import io.selvedge.kube.client.ApiAccess;
-
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.selvedge.intent.Declaration;
 import io.selvedge.intent.Declared;
+import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.IntentSource;
 import io.selvedge.intent.kubernetes.ApiSession.Heard;
+import io.selvedge.kube.client.ApiAccess;
 import io.selvedge.model.Backoff;
 import io.selvedge.node.status.SteadyClock;
 import java.io.IOException;
@@ -101,7 +101,7 @@ public final class KubernetesIntentSource implements IntentSource {
 
     private void run(Consumer<Declared> listener) {
         do {
-            try (var session = new ApiSession(access.config(), objects)) {
+            try (var session = new ApiSession(access, objects)) {
                 follow(session, listener);
             } catch (InterruptedException asked) {
                 return;

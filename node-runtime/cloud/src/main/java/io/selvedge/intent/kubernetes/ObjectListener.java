@@ -4,6 +4,7 @@ package io.selvedge.intent.kubernetes;
 
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.selvedge.intent.Declared;
+import io.selvedge.intent.IntentKind;
 import java.util.List;
 import java.util.Set;
 

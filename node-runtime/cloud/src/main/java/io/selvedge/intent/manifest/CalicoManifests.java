@@ -14,8 +14,7 @@ final class CalicoManifests {
     static Declaration block(YamlField document) throws ManifestFault {
         var name = name(document);
         var spec = document.get("spec", "spec: { cidr: 10.244.0.0/26, affinity: \"host:cloud1\" }");
-        var affinity = spec.find("affinity");
-        var node = affinity == null ? "" : affinity.text();
+        var node = spec.text("affinity");
         return new Declaration.OfBlock(
                 Literals.name(name),
                 name.place(),
@@ -26,11 +25,10 @@ final class CalicoManifests {
     static Declaration pool(YamlField document) throws ManifestFault {
         var name = name(document);
         var spec = document.get("spec", "spec: { cidr: 10.244.0.0/16 }");
-        var disabled = spec.find("disabled");
         return new Declaration.OfPool(
                 Literals.name(name),
                 name.place(),
-                disabled != null && disabled.flag()
+                spec.flag("disabled", false)
                         ? null
                         : Literals.cidr(spec.get("cidr", "cidr: 10.244.0.0/16")));
     }

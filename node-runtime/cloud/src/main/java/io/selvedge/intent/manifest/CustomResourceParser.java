@@ -125,9 +125,8 @@ final class CustomResourceParser {
             connectors.add(connector);
         }
         notEmpty(clusterCidrs);
-        var poolsField = spec.find("podPools");
         var pools = new ArrayList<Located<PodPool>>();
-        for (var item : poolsField == null ? List.<YamlField>of() : poolsField.items()) {
+        for (var item : spec.items("podPools")) {
             pools.add(podPool(item));
         }
         return new Declaration.OfFabric(
@@ -145,11 +144,10 @@ final class CustomResourceParser {
 
     private static ConnectorPorts ports(YamlField spec) throws ManifestFault {
         int udp = port(spec.find("connectorPort"));
-        var workers = spec.find("connectorWorkers");
         return new ConnectorPorts(
                 udp == IKE_PORT ? 0 : udp,
                 port(spec.find("connectorTCPPort")),
-                workers != null && workers.flag());
+                spec.flag("connectorWorkers", false));
     }
 
     private static int port(@Nullable YamlField field) throws ManifestFault {

@@ -11,6 +11,7 @@ import io.selvedge.intent.LastGood.KeptObject;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -87,7 +88,22 @@ public final class EffectiveIntent {
     }
 
     /** The same, and keeps nothing of it. */
-    public IntentResult look(String source, Declared.Whole declared) {
+    public IntentResult look(String source, Declared declared) {
+        return switch (declared) {
+            case Declared.Unreadable(var reason) -> new IntentResult.Unreadable(reason);
+            case Declared.Whole whole -> assemble(source, whole);
+        };
+    }
+
+    /** Resolves the host names and assembles an intent without any last valid objects. */
+    public static IntentResult assembleWithoutFallback(
+            String source, Declared.Whole declared, HostResolver resolver) {
+        var hosts = declared.declarations().stream().flatMap(Declaration::hosts).toList();
+        var addresses = resolver.resolveAll(hosts, new TreeMap<>());
+        return IntentAssembly.assemble(source, declared, LastGood.NOTHING.with(addresses));
+    }
+
+    private IntentResult assemble(String source, Declared.Whole declared) {
         var hosts = new TreeSet<String>();
         Stream.concat(declared.declarations().stream(), counting().stream())
                 .flatMap(each -> each.hosts())

@@ -48,10 +48,9 @@ public final class Literals {
         String text = label.value();
         if (!text.isEmpty() && (text.length() > 63 || !LABEL_VALUE.matcher(text).matches())) {
             throw new ManifestFault(
-                    label.place()
-                            .error(
-                                    "'" + text + "' is not a label value",
-                                    "use letters, digits, '-', '_' and '.', at most 63 of them"));
+                    label,
+                    "'" + text + "' is not a label value",
+                    "use letters, digits, '-', '_' and '.', at most 63 of them");
         }
         return text;
     }
@@ -81,12 +80,12 @@ public final class Literals {
         String text = literal.value();
         int slash = text.indexOf('/');
         if (slash < 0 || !text.substring(slash + 1).matches("0|[1-9]\\d{0,2}")) {
-            throw fault(literal, "'" + text + "' is not a CIDR", "write it as 10.244.1.0/24");
+            throw new ManifestFault(literal, "'" + text + "' is not a CIDR", "write it as 10.244.1.0/24");
         }
         var base = address(new Located<>(text.substring(0, slash), literal.place()));
         int length = Integer.parseInt(text.substring(slash + 1));
         if (length > base.bits()) {
-            throw fault(
+            throw new ManifestFault(
                     literal,
                     "'" + text + "' has a prefix length over " + base.bits(),
                     "write a length from 0 to " + base.bits());
@@ -96,15 +95,11 @@ public final class Literals {
         } catch (IllegalArgumentException hostBits) {
             String said = String.valueOf(hostBits.getMessage());
             int semicolon = said.indexOf("; ");
-            throw fault(
+            throw new ManifestFault(
                     literal,
                     said.substring(0, semicolon < 0 ? said.length() : semicolon),
                     semicolon < 0 ? "write the base address" : said.substring(semicolon + 2));
         }
-    }
-
-    private static ManifestFault fault(Located<String> literal, String problem, String fix) {
-        return new ManifestFault(literal.place().error(problem, fix));
     }
 
     public static IpAddress address(Located<String> literal) throws ManifestFault {
@@ -119,9 +114,8 @@ public final class Literals {
             }
         }
         throw new ManifestFault(
-                literal.place()
-                        .error(
-                                "'" + text + "' is not an IP address",
-                                "write it as 10.99.2.2 or 2001:db8::2"));
+                literal,
+                "'" + text + "' is not an IP address",
+                "write it as 10.99.2.2 or 2001:db8::2");
     }
 }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
+import io.selvedge.intent.Located;
 import io.selvedge.intent.ManifestError;
 
 /** Carries the error that ends the reading of one document up to the reader. */
@@ -13,6 +14,10 @@ public final class ManifestFault extends Exception {
     ManifestFault(ManifestError error) {
         super(error.toString(), null, false, false);
         this.error = error;
+    }
+
+    ManifestFault(Located<?> value, String problem, String fix) {
+        this(value.place().error(problem, fix));
     }
 
     public ManifestError error() {

@@ -2,15 +2,17 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.Declaration;
 import io.selvedge.file.BoundedFile;
+import io.selvedge.intent.Declaration;
+import io.selvedge.intent.IntentKind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,31 +25,11 @@ public record ManifestObject(YamlField fields, @Nullable Type ofList) {
     private static final String LIST = "List";
 
     /** The kinds that are read, and the {@code apiVersion} of each. */
-    static final Map<String, String> KINDS =
-            Map.of(
-                    "Node",
-                    "v1",
-                    "Service",
-                    "v1",
-                    "ServiceCIDR",
-                    "networking.k8s.io/v1",
-                    "EndpointSlice",
-                    "discovery.k8s.io/v1",
-                    "Community",
-                    "fabedge.io/v1alpha1",
-                    "Cluster",
-                    "fabedge.io/v1alpha1",
-                    "Fabric",
-                    "selvedge.io/v1alpha1",
-                    "Lab",
-                    "selvedge.io/v1alpha1",
-                    "IPAMBlock",
-                    "crd.projectcalico.org/v1",
-                    "IPPool",
-                    "crd.projectcalico.org/v1");
+    static final Map<String, String> KINDS = new TreeMap<>(Map.of("Lab", "selvedge.io/v1alpha1"));
 
-    /** Those whose names count within a namespace. */
-    private static final Set<String> NAMESPACED = Set.of("Service", "EndpointSlice");
+    static {
+        Stream.of(IntentKind.values()).forEach(kind -> KINDS.put(kind.title(), kind.apiVersion()));
+    }
 
     private static final String DEFAULT_NAMESPACE = "default";
 
@@ -110,7 +92,8 @@ public record ManifestObject(YamlField fields, @Nullable Type ofList) {
             if (metadata == null || name == null) {
                 return "";
             }
-            return NAMESPACED.contains(kind())
+            var kind = IntentKind.ofTitle(kind());
+            return kind != null && kind.isNamespaced()
                     ? namespace(metadata) + "/" + name.text()
                     : name.text();
         } catch (ManifestFault _) {

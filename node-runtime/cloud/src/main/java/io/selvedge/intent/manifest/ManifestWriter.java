@@ -15,6 +15,7 @@ import io.selvedge.intent.Declaration.OfPool;
 import io.selvedge.intent.Declaration.OfService;
 import io.selvedge.intent.Declaration.OfServiceCidr;
 import io.selvedge.intent.IntentAssembly;
+import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.Located;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudAccess;
@@ -31,8 +32,6 @@ import org.snakeyaml.engine.v2.common.FlowStyle;
 
 /** Gives the shortest manifest from which {@link ManifestReader} reads the same declaration. */
 public final class ManifestWriter {
-    private static final String CALICO = "crd.projectcalico.org/v1";
-
     private ManifestWriter() {}
 
     /** A manifest of these, a document each: the same text in every process. */
@@ -52,25 +51,16 @@ public final class ManifestWriter {
         return switch (declaration) {
             case OfNode node -> node(node);
             case OfCommunity(var name, _, var members) ->
-                    object(
-                            "fabedge.io/v1alpha1",
-                            "Community",
-                            Map.of("name", name),
-                            Map.of("members", texts(members)));
+                    object(IntentKind.COMMUNITY, name, Map.of("members", texts(members)));
             case OfFabric fabric -> fabric(fabric);
             case OfService service -> ServiceWriter.service(service);
             case OfEndpoints slice -> ServiceWriter.endpoints(slice);
             case OfCluster(var name, _, var cidrs) ->
-                    object(
-                            "fabedge.io/v1alpha1",
-                            "Cluster",
-                            Map.of("name", name),
-                            Map.of("cidrs", texts(cidrs)));
+                    object(IntentKind.CLUSTER, name, Map.of("cidrs", texts(cidrs)));
             case OfPool(var name, _, var cidr) ->
                     object(
-                            CALICO,
-                            "IPPool",
-                            Map.of("name", name),
+                            IntentKind.POOL,
+                            name,
                             cidr == null
                                     ? Map.of("disabled", true)
                                     : Map.of("cidr", cidr.value().toString()));
@@ -78,14 +68,10 @@ public final class ManifestWriter {
                 var spec = new TreeMap<String, Object>();
                 spec.put("cidr", cidr.value().toString());
                 putUnlessEmpty(spec, "affinity", node.isEmpty() ? "" : CalicoManifests.HOST + node);
-                yield object(CALICO, "IPAMBlock", Map.of("name", name), spec);
+                yield object(IntentKind.BLOCK, name, spec);
             }
             case OfServiceCidr(var name, _, var cidrs) ->
-                    object(
-                            "networking.k8s.io/v1",
-                            "ServiceCIDR",
-                            Map.of("name", name),
-                            Map.of("cidrs", texts(cidrs)));
+                    object(IntentKind.SERVICE_CIDR, name, Map.of("cidrs", texts(cidrs)));
             case OfLab(var name, _) ->
                     object("selvedge.io/v1alpha1", "Lab", Map.of("name", name), Map.of());
         };
@@ -217,7 +203,7 @@ public final class ManifestWriter {
         }
         spec.put(
                 "connectors", fabric.connectors().stream().map(ManifestWriter::connector).toList());
-        return object("selvedge.io/v1alpha1", "Fabric", Map.of("name", fabric.cluster()), spec);
+        return object(IntentKind.FABRIC, fabric.cluster(), spec);
     }
 
     private static Map<String, Object> connector(Connector connector) {
@@ -231,6 +217,10 @@ public final class ManifestWriter {
                                 connector.publicPort())
                         .texts());
         return fields;
+    }
+
+    private static Map<String, Object> object(IntentKind kind, String name, Map<String, ?> spec) {
+        return object(kind.apiVersion(), kind.title(), Map.of("name", name), spec);
     }
 
     static Map<String, Object> object(

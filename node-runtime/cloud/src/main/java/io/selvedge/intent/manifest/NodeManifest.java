@@ -68,8 +68,8 @@ public final class NodeManifest {
         var metadata = document.get("metadata", "metadata: { name: edge1 }");
         var nameField = metadata.get("name", "name: edge1");
         String name = Literals.name(nameField);
-        var labels = texts(metadata, "labels");
-        var annotations = texts(metadata, "annotations");
+        var labels = metadata.texts("labels");
+        var annotations = metadata.texts("annotations");
         var subnets = annotations.get(SUBNETS);
         var podCidrs =
                 subnets == null ? podCidrs(document.find("spec")) : Literals.listedCidrs(subnets);
@@ -82,7 +82,7 @@ public final class NodeManifest {
                         label(labels, SITE),
                         label(labels, ZONE),
                         label(labels, REGION),
-                        values(podCidrs),
+                        Located.values(podCidrs),
                         publicAddresses.addresses(),
                         new TreeSet<>(),
                         new CloudAccess(
@@ -100,7 +100,7 @@ public final class NodeManifest {
                         labels.containsKey(AUTHORITY),
                         annotated,
                         annotated
-                                ? List.copyOf(values(podCidrs(document.find("spec"))))
+                                ? List.copyOf(Located.values(podCidrs(document.find("spec"))))
                                 : List.of(),
                         firstOfEachFamily(tunnels));
         return new Declaration.OfNode(
@@ -114,9 +114,8 @@ public final class NodeManifest {
 
     private static List<IpAddress> internalAddresses(@Nullable YamlField status)
             throws ManifestFault {
-        var addresses = status == null ? null : status.find("addresses");
         var texts = new ArrayList<String>();
-        for (var item : addresses == null ? List.<YamlField>of() : addresses.items()) {
+        for (var item : status == null ? List.<YamlField>of() : status.items("addresses")) {
             var type = item.find("type");
             var address = item.find("address");
             if (type != null && address != null && type.text().equals(INTERNAL)) {
@@ -159,11 +158,9 @@ public final class NodeManifest {
         if (connector != null) {
             if (edge) {
                 throw new ManifestFault(
-                        connector
-                                .place()
-                                .error(
-                                        "stands beside " + EDGE,
-                                        "keep one: a connector is a node of the cloud"));
+                        connector,
+                        "stands beside " + EDGE,
+                        "keep one: a connector is a node of the cloud");
             }
             roles.add(Role.CONNECTOR);
         }
@@ -177,11 +174,9 @@ public final class NodeManifest {
             if (label.getKey().startsWith(ROLE)
                     && !DidYouMean.near(role, List.of("edge")).isEmpty()) {
                 throw new ManifestFault(
-                        label.getValue()
-                                .place()
-                                .error(
-                                        "is no role that Selvedge knows, and would leave this a cloud node",
-                                        DidYouMean.question(List.of(EDGE))));
+                        label.getValue(),
+                        "is no role that Selvedge knows, and would leave this a cloud node",
+                        DidYouMean.question(List.of(EDGE)));
             }
         }
     }
@@ -220,21 +215,9 @@ public final class NodeManifest {
         return PublicAddresses.of(annotation == null ? List.of() : List.of(annotation), leftOut);
     }
 
-    private static Map<String, Located<String>> texts(YamlField metadata, String name)
-            throws ManifestFault {
-        var field = metadata.find(name);
-        return field == null ? Map.of() : field.texts();
-    }
-
     private static String label(Map<String, Located<String>> labels, String key)
             throws ManifestFault {
         var label = labels.get(key);
         return label == null ? "" : Literals.labelValue(label);
-    }
-
-    private static SortedSet<Cidr> values(List<Located<Cidr>> cidrs) {
-        var values = new TreeSet<Cidr>();
-        cidrs.forEach(cidr -> values.add(cidr.value()));
-        return values;
     }
 }

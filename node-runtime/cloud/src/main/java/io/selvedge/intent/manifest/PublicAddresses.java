@@ -45,10 +45,9 @@ record PublicAddresses(List<IpAddress> addresses, List<Located<String>> hosts, i
             int port = Integer.parseInt(parts.group(3));
             if (port < 1 || port > PORT_MAX) {
                 throw new ManifestFault(
-                        text.place()
-                                .error(
-                                        "'%s' has a port that there is not".formatted(text.value()),
-                                        "write one from 1 to " + PORT_MAX));
+                        text,
+                        "'%s' has a port that there is not".formatted(text.value()),
+                        "write one from 1 to " + PORT_MAX);
             }
             var host = Objects.requireNonNullElse(parts.group(1), parts.group(2));
             return new Written(new Located<>(host, text.place()), port);
@@ -125,10 +124,9 @@ record PublicAddresses(List<IpAddress> addresses, List<Located<String>> hosts, i
         var address = Literals.address(text);
         if (!address.isOfUseToOthers()) {
             throw new ManifestFault(
-                    text.place()
-                            .error(
-                                    "'%s' cannot be reached from elsewhere".formatted(text.value()),
-                                    "write an address by which other nodes reach this one"));
+                    text,
+                    "'%s' cannot be reached from elsewhere".formatted(text.value()),
+                    "write an address by which other nodes reach this one");
         }
         return address;
     }

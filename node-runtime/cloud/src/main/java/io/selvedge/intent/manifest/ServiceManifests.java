@@ -58,9 +58,9 @@ final class ServiceManifests {
         var name = metadata.get("name", "name: till");
         var spec = document.get("spec", "spec: { clusterIP: 10.96.0.5, ports: [{ port: 80 }] }");
         var ports = new TreeSet<Port>();
-        for (var port : items(spec, "ports")) {
+        for (var port : spec.items("ports")) {
             var node = port.find("nodePort");
-            if (node != null && text(spec, "type").equals("ClusterIP")) {
+            if (node != null && spec.text("type").equals("ClusterIP")) {
                 throw node.fault(
                         "a Service of type ClusterIP has none",
                         "write type: NodePort, or take it away");
@@ -70,18 +70,15 @@ final class ServiceManifests {
         var addresses = clusterIps(spec);
         var nearness = nearness(metadata);
         var selector = new TreeMap<String, String>();
-        var labels = spec.find("selector");
-        if (labels != null) {
-            labels.texts().forEach((label, value) -> selector.put(label, value.value()));
-        }
+        spec.texts("selector").forEach((label, value) -> selector.put(label, value.value()));
         var options =
                 new ServiceSpec.Options(
                         selector,
                         nearness,
                         isLocal(spec, "internalTrafficPolicy"),
                         isLocal(spec, "externalTrafficPolicy"),
-                        flag(spec, "publishNotReadyAddresses", false),
-                        text(spec, "type").equals("ExternalName")
+                        spec.flag("publishNotReadyAddresses", false),
+                        spec.text("type").equals("ExternalName")
                                 ? spec.get("externalName", "externalName: db.example.org").text()
                                 : "",
                         isGlobal(metadata));
@@ -98,7 +95,7 @@ final class ServiceManifests {
                 name.place(),
                 addresses,
                 // Kubernetes says to pass over what one does not know.
-                switch (text(spec, "trafficDistribution")) {
+                switch (spec.text("trafficDistribution")) {
                     case "PreferSameNode" -> Nearness.NODE;
                     case "PreferSameZone", "PreferClose" -> Nearness.ZONE;
                     default -> Nearness.ALL;
@@ -107,7 +104,7 @@ final class ServiceManifests {
 
     private static boolean isGlobal(YamlField metadata) throws ManifestFault {
         var labels = metadata.find("labels");
-        return labels != null && text(labels, GLOBAL).equals("true");
+        return labels != null && labels.text(GLOBAL).equals("true");
     }
 
     private static List<Nearness> nearness(YamlField metadata) throws ManifestFault {
@@ -136,7 +133,7 @@ final class ServiceManifests {
     }
 
     private static boolean isLocal(YamlField spec, String policy) throws ManifestFault {
-        return switch (text(spec, policy)) {
+        return switch (spec.text(policy)) {
             case "", "Cluster" -> false;
             case "Local" -> true;
             default ->
@@ -147,10 +144,10 @@ final class ServiceManifests {
 
     /** None for a headless service, and for one that is but another name. */
     private static List<Located<IpAddress>> clusterIps(YamlField spec) throws ManifestFault {
-        if (text(spec, "type").equals("ExternalName")) {
+        if (spec.text("type").equals("ExternalName")) {
             return List.of();
         }
-        var several = items(spec, "clusterIPs");
+        var several = spec.items("clusterIPs");
         var all =
                 several.isEmpty()
                         ? List.of(spec.get("clusterIP", "clusterIP: 10.96.0.5, or None"))
@@ -170,7 +167,7 @@ final class ServiceManifests {
     }
 
     private static Port port(YamlField item) throws ManifestFault {
-        var protocol = text(item, "protocol");
+        var protocol = item.text("protocol");
         if (!protocol.isEmpty() && !PROTOCOLS.contains(protocol)) {
             throw item.fault("'%s' is no protocol".formatted(protocol), "write TCP, UDP or SCTP");
         }
@@ -178,7 +175,7 @@ final class ServiceManifests {
         var target = item.find("targetPort");
         var node = item.find("nodePort");
         return new Port(
-                text(item, "name"),
+                item.text("name"),
                 protocol.isEmpty() ? "TCP" : protocol,
                 port,
                 target == null || target.isText() ? port : number(target, PORT_MAX),
@@ -208,7 +205,7 @@ final class ServiceManifests {
         var name = metadata.get("name", "name: till-1");
         var namespace = ManifestObject.namespace(metadata);
         var labels = metadata.find("labels");
-        var service = labels == null ? "" : text(labels, SERVICE_NAME);
+        var service = labels == null ? "" : labels.text(SERVICE_NAME);
         return new Declaration.OfEndpoints(
                 namespace + "/" + Literals.name(name),
                 name.place(),
@@ -219,10 +216,10 @@ final class ServiceManifests {
 
     private static SortedMap<String, Integer> targets(YamlField document) throws ManifestFault {
         var targets = new TreeMap<String, Integer>();
-        for (var item : items(document, "ports")) {
+        for (var item : document.items("ports")) {
             var port = item.find("port");
             if (port != null) {
-                targets.put(text(item, "name"), number(port, PORT_MAX));
+                targets.put(item.text("name"), number(port, PORT_MAX));
             }
         }
         return targets;
@@ -231,20 +228,20 @@ final class ServiceManifests {
     private static SortedMap<String, SortedSet<Pod>> pods(YamlField document) throws ManifestFault {
         var pods = new TreeMap<String, SortedSet<Pod>>();
         for (var endpoint :
-                text(document, "addressType").equals("FQDN")
+                document.text("addressType").equals("FQDN")
                         ? List.<YamlField>of()
-                        : items(document, "endpoints")) {
+                        : document.items("endpoints")) {
             var target = endpoint.find("targetRef");
             var name =
-                    target != null && text(target, "kind").equals("Pod")
+                    target != null && target.text("kind").equals("Pod")
                             ? Literals.name(target.get("name", "name: till-0"))
                             : "";
-            var node = text(endpoint, "nodeName");
+            var node = endpoint.text("nodeName");
             // Kubernetes gives no meaning to any but the first.
             var first =
                     name.isEmpty() || node.isEmpty()
                             ? endpoint.get("addresses", "addresses: [10.244.1.7]").items()
-                            : items(endpoint, "addresses");
+                            : endpoint.items("addresses");
             var address = first.isEmpty() ? null : address(first.getFirst());
             pods.computeIfAbsent(node, _ -> new TreeSet<>())
                     .add(new Pod(null, name, address, traits(endpoint)));
@@ -265,17 +262,17 @@ final class ServiceManifests {
     private static ServiceSpec.Traits traits(YamlField endpoint) throws ManifestFault {
         var conditions = endpoint.find("conditions");
         var condition =
-                conditions == null || flag(conditions, "ready", true)
+                conditions == null || conditions.flag("ready", true)
                         ? Condition.READY
-                        : flag(conditions, "serving", true)
-                                        && flag(conditions, "terminating", false)
+                        : conditions.flag("serving", true)
+                                        && conditions.flag("terminating", false)
                                 ? Condition.DRAINING
                                 : Condition.UNREADY;
         var hints = endpoint.find("hints");
         return new ServiceSpec.Traits(
                 condition,
-                text(endpoint, "zone"),
-                text(endpoint, "hostname"),
+                endpoint.text("zone"),
+                endpoint.text("hostname"),
                 names(hints, "forNodes"),
                 names(hints, "forZones"),
                 new TreeMap<>());
@@ -283,25 +280,10 @@ final class ServiceManifests {
 
     private static List<String> names(@Nullable YamlField hints, String kind) throws ManifestFault {
         var names = new ArrayList<String>();
-        for (var hint : hints == null ? List.<YamlField>of() : items(hints, kind)) {
+        for (var hint : hints == null ? List.<YamlField>of() : hints.items(kind)) {
             names.add(hint.get("name", "name: a").text());
         }
         return names;
-    }
-
-    private static boolean flag(YamlField of, String name, boolean absent) throws ManifestFault {
-        var field = of.find(name);
-        return field == null ? absent : field.flag();
-    }
-
-    private static List<YamlField> items(YamlField of, String name) throws ManifestFault {
-        var list = of.find(name);
-        return list == null ? List.of() : list.items();
-    }
-
-    private static String text(YamlField of, String name) throws ManifestFault {
-        var field = of.find(name);
-        return field == null ? "" : field.text();
     }
 
     private static int number(YamlField field, int max) throws ManifestFault {

@@ -236,6 +236,30 @@ public record YamlField(String file, String path, Node node) {
         return texts;
     }
 
+    /** Returns the text of the named child, or an empty string if the child is absent. */
+    String text(String name) throws ManifestFault {
+        var field = find(name);
+        return field == null ? "" : field.text();
+    }
+
+    /** Returns the items of the named child, or an empty list if the child is absent. */
+    List<YamlField> items(String name) throws ManifestFault {
+        var field = find(name);
+        return field == null ? List.of() : field.items();
+    }
+
+    /** Returns the boolean value of the named child, or {@code absent} if the child is absent. */
+    boolean flag(String name, boolean absent) throws ManifestFault {
+        var field = find(name);
+        return field == null ? absent : field.flag();
+    }
+
+    /** Returns the string map of the named child, or an empty map if the child is absent. */
+    Map<String, Located<String>> texts(String name) throws ManifestFault {
+        var field = find(name);
+        return field == null ? Map.of() : field.texts();
+    }
+
     private boolean isNull() {
         return node.getTag().equals(Tag.NULL);
     }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * What the operator wants, read from manifests. {@link io.selvedge.intent.IntentSource} is
- * the port; the folder of manifests is one source, Kubernetes will be another. Reading is pure
- * ({@link io.selvedge.intent.manifest.ManifestReader}, {@link io.selvedge.intent.IntentAssembly});
- * only the folder classes touch files. Knows nothing of records or of who publishes them.
+ * Reads and writes Kubernetes-style YAML manifests, whichever source provides them. {@link
+ * io.selvedge.intent.manifest.ManifestReader} parses manifests into declarations. {@link
+ * io.selvedge.intent.manifest.EffectiveIntent} stores the last valid version of each object on disk
+ * and uses that version while the current version is invalid.
  */
 @NullMarked
 package io.selvedge.intent.manifest;

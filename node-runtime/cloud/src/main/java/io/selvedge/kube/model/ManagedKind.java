@@ -4,9 +4,12 @@ package io.selvedge.kube.model;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.selvedge.intent.ApiKind;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /** A kind of objects that the operator keeps. */
-public enum ManagedKind {
+public enum ManagedKind implements ApiKind {
     DAEMON_SET("apps/v1", "DaemonSet"),
     POD("v1", "Pod"),
     CONFIG_MAP("v1", "ConfigMap"),
@@ -27,19 +30,33 @@ public enum ManagedKind {
         this.title = title;
     }
 
+    @Override
     public String apiVersion() {
         return apiVersion;
     }
 
+    @Override
     public String title() {
         return title;
     }
 
+    @Override
     public boolean isNamespaced() {
         return this != IP_POOL;
     }
 
+    @Override
+    public String plural() {
+        return title.toLowerCase(Locale.ROOT) + "s";
+    }
+
+    @Override
+    public @Nullable String namespace() {
+        return isNamespaced() ? NAMESPACE : null;
+    }
+
     /** The labels of those that are its business. */
+    @Override
     public String selector() {
         return switch (this) {
             case POD -> PodTemplates.PLACEMENT;

@@ -2,35 +2,26 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.resource;
 
+import static io.selvedge.kube.model.ManagedKind.MANAGER;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
-import io.fabric8.kubernetes.api.model.GenericKubernetesResourceList;
-import io.fabric8.kubernetes.api.model.ListOptionsBuilder;
-import io.fabric8.kubernetes.client.KubernetesClient;
-import io.fabric8.kubernetes.client.KubernetesClientBuilder;
-import io.fabric8.kubernetes.client.Watch;
+import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.client.Watcher;
-import io.fabric8.kubernetes.client.WatcherException;
-import io.fabric8.kubernetes.client.dsl.NonNamespaceOperation;
-import io.fabric8.kubernetes.client.dsl.Resource;
-import io.fabric8.kubernetes.client.dsl.base.PatchContext;
-import io.fabric8.kubernetes.client.dsl.base.PatchType;
-import io.fabric8.kubernetes.client.dsl.base.ResourceDefinitionContext;
-import io.fabric8.kubernetes.client.utils.ApiVersionUtil;
+import io.selvedge.intent.IntentKind;
+import io.selvedge.kube.client.ApiAccess;
+import io.selvedge.kube.client.ClusterClient;
 import io.selvedge.kube.model.AgentPod;
 import io.selvedge.kube.model.ApiWrite;
 import io.selvedge.kube.model.LiveObjects;
 import io.selvedge.kube.model.ManagedKind;
-import io.selvedge.kube.client.ApiAccess;
-import io.selvedge.intent.kubernetes.IntentKind;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumMap;
-import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /**
  * An API server, for the operator's objects of any kind. Blocks; throws {@link
@@ -40,45 +31,31 @@ public final class ResourceApi implements AutoCloseable {
 
     private static final long PAGE = 100;
 
-    private static final PatchContext APPLY =
-            new PatchContext.Builder()
-                    .withPatchType(PatchType.SERVER_SIDE_APPLY)
-                    .withFieldManager(ManagedKind.MANAGER)
-                    .withForce(true)
-                    .build();
-
-    private final KubernetesClient client;
-    private final Map<ManagedKind, String> versions = new EnumMap<>(ManagedKind.class);
-    private final List<Watch> watches = new ArrayList<>();
+    private final ClusterClient client;
+    private final Map<ManagedKind, Long> versions = new EnumMap<>(ManagedKind.class);
 
     public ResourceApi(ApiAccess access) throws IOException {
-        client = new KubernetesClientBuilder().withConfig(access.config()).build();
+        client = new ClusterClient(access);
     }
 
     /** As they are now, with all that was written before: no cache stands between. */
     public LiveObjects list(Set<ManagedKind> kinds) {
         var objects = new EnumMap<ManagedKind, Map<String, JsonNode>>(ManagedKind.class);
         var pods = new ArrayList<AgentPod>();
+        var json = client.fabric8().getKubernetesSerialization();
         for (var kind : kinds) {
-            String next = null;
-            do {
-                var page =
-                        objects(kind)
-                                .list(selecting(kind).withLimit(PAGE).withContinue(next).build());
-                for (var each : page.getItems()) {
-                    each.getMetadata().setManagedFields(null);
-                    var object =
-                            client.getKubernetesSerialization().convertValue(each, JsonNode.class);
-                    if (kind == ManagedKind.POD) {
-                        pods.add(AgentPod.of(object));
-                    } else {
-                        objects.computeIfAbsent(kind, _ -> new TreeMap<>())
-                                .put(each.getMetadata().getName(), object);
-                    }
-                }
-                versions.put(kind, page.getMetadata().getResourceVersion());
-                next = page.getMetadata().getContinue();
-            } while (next != null && !next.isEmpty());
+            Consumer<GenericKubernetesResource> collect =
+                    each -> {
+                        each.getMetadata().setManagedFields(null);
+                        var object = json.convertValue(each, JsonNode.class);
+                        if (kind == ManagedKind.POD) {
+                            pods.add(AgentPod.of(object));
+                        } else {
+                            objects.computeIfAbsent(kind, _ -> new TreeMap<>())
+                                    .put(each.getMetadata().getName(), object);
+                        }
+                    };
+            versions.put(kind, client.list(kind, PAGE, collect));
         }
         return new LiveObjects(objects, pods);
     }
@@ -86,46 +63,26 @@ public final class ResourceApi implements AutoCloseable {
     public void write(ApiWrite write) {
         switch (write) {
             case ApiWrite.Apply(var kind, var object) -> {
-                var _ = objects(kind).resource(generic(object)).patch(APPLY);
+                var _ = client.resource(kind, object).patch(ClusterClient.applyAs(MANAGER));
             }
             case ApiWrite.CreatePod(var pod) -> {
-                var _ = objects(ManagedKind.POD).resource(generic(pod)).create();
+                var _ = client.resource(ManagedKind.POD, pod).create();
             }
             case ApiWrite.Delete(var kind, var name, var uid) -> {
                 // The client's own way to delete knows no uid.
-                var _ =
-                        client.raw(
-                                path(kind) + "/" + name,
-                                "DELETE",
-                                Map.of(
-                                        "preconditions",
-                                        Map.of("uid", uid),
-                                        "propagationPolicy",
-                                        kind == ManagedKind.DAEMON_SET ? "Orphan" : "Background"));
+                var policy = kind == ManagedKind.DAEMON_SET ? "Orphan" : "Background";
+                var body = Map.of("preconditions", Map.of("uid", uid), "propagationPolicy", policy);
+                var _ = client.fabric8().raw(ClusterClient.path(kind) + "/" + name, "DELETE", body);
             }
             case ApiWrite.AnnotateNode(var name, var uid, var key, var value) -> {
                 // By its status, which takes annotations too: so the operator has no right to a
                 // Node's spec.
                 var node =
-                        generic(
-                                Map.of(
-                                        "apiVersion",
-                                        "v1",
-                                        "kind",
-                                        "Node",
-                                        "metadata",
-                                        Map.of(
-                                                "name",
-                                                name,
-                                                "uid",
-                                                uid,
-                                                "annotations",
-                                                Map.of(key, value))));
-                var _ =
-                        client.genericKubernetesResources(IntentKind.NODE.resource())
-                                .resource(node)
-                                .subresource("status")
-                                .patch(APPLY);
+                        new ObjectMetaBuilder()
+                                .withName(name)
+                                .withUid(uid)
+                                .addToAnnotations(key, value);
+                client.applyStatus(IntentKind.NODE, MANAGER, node.build(), Map.of());
             }
         }
     }
@@ -135,70 +92,23 @@ public final class ResourceApi implements AutoCloseable {
      * the intent.
      */
     void onChange(Runnable changed) {
-        var ear =
-                new Watcher<GenericKubernetesResource>() {
-                    @Override
-                    public void eventReceived(Action action, GenericKubernetesResource object) {
-                        if (action != Action.BOOKMARK) {
-                            changed.run();
-                        }
-                    }
-
-                    @Override
-                    public void onClose(WatcherException cause) {
-                        changed.run();
-                    }
-                };
         versions.forEach((kind, version) -> {
             if (kind != ManagedKind.IP_POOL) {
-                watches.add(
-                        objects(kind)
-                                .watch(selecting(kind).withResourceVersion(version).build(), ear));
+                client.watch(
+                        kind,
+                        version,
+                        (action, _) -> {
+                            if (action != Watcher.Action.BOOKMARK) {
+                                changed.run();
+                            }
+                        },
+                        _ -> changed.run());
             }
         });
     }
 
     @Override
     public void close() {
-        watches.forEach(Watch::close);
         client.close();
-    }
-
-    private GenericKubernetesResource generic(Object object) {
-        return client.getKubernetesSerialization()
-                .convertValue(object, GenericKubernetesResource.class);
-    }
-
-    private static ListOptionsBuilder selecting(ManagedKind kind) {
-        return new ListOptionsBuilder().withLabelSelector(kind.selector());
-    }
-
-    private NonNamespaceOperation<
-                    GenericKubernetesResource,
-                    GenericKubernetesResourceList,
-                    Resource<GenericKubernetesResource>>
-            objects(ManagedKind kind) {
-        var all =
-                client.genericKubernetesResources(
-                        new ResourceDefinitionContext.Builder()
-                                .withGroup(ApiVersionUtil.trimGroupOrNull(kind.apiVersion()))
-                                .withVersion(ApiVersionUtil.trimVersion(kind.apiVersion()))
-                                .withKind(kind.title())
-                                .withPlural(plural(kind))
-                                .withNamespaced(kind.isNamespaced())
-                                .build());
-        return kind.isNamespaced() ? all.inNamespace(ManagedKind.NAMESPACE) : all;
-    }
-
-    private static String path(ManagedKind kind) {
-        return (kind.apiVersion().contains("/") ? "/apis/" : "/api/")
-                + kind.apiVersion()
-                + (kind.isNamespaced() ? "/namespaces/" + ManagedKind.NAMESPACE : "")
-                + "/"
-                + plural(kind);
-    }
-
-    private static String plural(ManagedKind kind) {
-        return kind.title().toLowerCase(Locale.ROOT) + "s";
     }
 }

@@ -4,18 +4,17 @@ package io.selvedge.kube.setup;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.selvedge.intent.Declaration;
 import io.selvedge.intent.Declared;
-import io.selvedge.intent.Declared.Rejection;
 import io.selvedge.intent.IntentAssembly;
+import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.IntentResult;
-import io.selvedge.intent.LastGood;
-import io.selvedge.kube.model.AgentPod;
-import io.selvedge.kube.model.FabEdgeRollbackPod;
-import io.selvedge.intent.kubernetes.IntentKind;
+import io.selvedge.intent.manifest.EffectiveIntent;
 import io.selvedge.intent.manifest.HostResolver;
 import io.selvedge.intent.manifest.ManifestReader;
 import io.selvedge.intent.manifest.NodeManifest;
+import io.selvedge.kube.client.ClusterClient;
+import io.selvedge.kube.model.AgentPod;
+import io.selvedge.kube.model.FabEdgeRollbackPod;
 import io.selvedge.model.Intent;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -173,28 +172,18 @@ public record FabEdgeCluster(ClusterClient cluster, String namespace) {
                                                     + ": label a connector"));
             objects.add(operator.fabric(ClusterClient.name(connector)));
         }
-        var declarations = new ArrayList<Declaration>();
-        var rejections = new ArrayList<Rejection>();
+        var declared = new ArrayList<Declared.Whole>();
         for (var object : objects) {
-            var read =
+            var kind = object.path("kind").asText().toLowerCase(Locale.ROOT);
+            declared.add(
                     ManifestReader.read(
-                            object.path("kind").asText().toLowerCase(Locale.ROOT)
-                                    + "/"
-                                    + ClusterClient.name(object),
-                            object.toString());
-            declarations.addAll(read.declarations());
-            rejections.addAll(read.rejections());
+                            kind + "/" + ClusterClient.name(object), object.toString()));
         }
-        var hosts =
-                HostResolver.ofThisMachine()
-                        .resolveAll(
-                                declarations.stream().flatMap(Declaration::hosts).toList(),
-                                new TreeMap<>());
         var reading =
-                IntentAssembly.assemble(
+                EffectiveIntent.assembleWithoutFallback(
                         "the cluster",
-                        new Declared.Whole(declarations, rejections),
-                        LastGood.NOTHING.with(hosts));
+                        Declared.Whole.concat(declared),
+                        HostResolver.ofThisMachine());
         var errors = reading.errors().stream().map(Object::toString).toList();
         if (reading instanceof IntentResult.Loaded loaded) {
             notes.addAll(errors);

@@ -3,8 +3,9 @@
 package io.selvedge.kube.setup;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.selvedge.intent.kubernetes.IntentKind;
+import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.manifest.NodeManifest;
+import io.selvedge.kube.client.ClusterClient;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -3,6 +3,7 @@
 package io.selvedge.kube.setup;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.selvedge.kube.client.ClusterClient;
 import java.io.IOException;
 import java.util.SortedSet;
 import java.util.TreeSet;

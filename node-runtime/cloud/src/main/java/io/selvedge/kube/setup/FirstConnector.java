@@ -4,20 +4,22 @@ package io.selvedge.kube.setup;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.authority.files.AuthorityFolders;
 import io.selvedge.authority.LocalRoutes;
+import io.selvedge.authority.files.AuthorityFolders;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.disk.SecretFolder;
 import io.selvedge.enrollment.AuthorityFolder;
 import io.selvedge.enrollment.NodeEnrolment;
 import io.selvedge.enrollment.OfflineAuthority;
-import io.selvedge.intent.kubernetes.IntentKind;
+import io.selvedge.intent.IntentKind;
+import io.selvedge.kube.client.ClusterClient;
 import io.selvedge.node.Installation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -120,7 +122,11 @@ public record FirstConnector(ClusterClient cluster, String node, Path config, Pa
         }
         var manifests = Files.createTempDirectory("cluster");
         try {
-            ClusterClient.write(manifests, objects);
+            for (var object : objects) {
+                var kind = object.path("kind").asText().toLowerCase(Locale.ROOT);
+                var file = manifests.resolve(kind + "-" + ClusterClient.name(object) + ".json");
+                Files.writeString(file, object.toPrettyString());
+            }
             var journal = JournalSettings.parse("h2", "", authority.folder());
             new NodeEnrolment(
                             authority, manifests, new OfflineAuthority(journal, LocalRoutes.read()))

@@ -4,9 +4,9 @@ package io.selvedge.kube.status;
 
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.selvedge.intent.Declared;
+import io.selvedge.intent.IntentKind;
 import io.selvedge.kube.status.StatusCondition.Truth;
 import io.selvedge.kube.status.StatusCondition.TunnelCount;
-import io.selvedge.intent.kubernetes.IntentKind;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -3,14 +3,10 @@
 package io.selvedge.kube.status;
 
 import io.fabric8.kubernetes.api.model.EventBuilder;
-import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
-import io.fabric8.kubernetes.client.KubernetesClient;
-import io.fabric8.kubernetes.client.KubernetesClientBuilder;
-import io.fabric8.kubernetes.client.dsl.base.PatchContext;
-import io.fabric8.kubernetes.client.dsl.base.PatchType;
-import io.selvedge.kube.status.StatusCondition.Truth;
 import io.selvedge.kube.client.ApiAccess;
+import io.selvedge.kube.client.ClusterClient;
+import io.selvedge.kube.status.StatusCondition.Truth;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -24,31 +20,16 @@ final class StatusApi implements AutoCloseable {
     /** Where Kubernetes has the Events of what belongs to no namespace. */
     private static final String NAMESPACE = "default";
 
-    private static final PatchContext APPLY =
-            new PatchContext.Builder()
-                    .withPatchType(PatchType.SERVER_SIDE_APPLY)
-                    .withFieldManager(MANAGER)
-                    .withForce(true)
-                    .build();
-
-    private final KubernetesClient client;
+    private final ClusterClient client;
 
     StatusApi(ApiAccess access) throws IOException {
-        client = new KubernetesClientBuilder().withConfig(access.config()).build();
+        client = new ClusterClient(access);
     }
 
     /** Gives the object its status. */
     void write(ObservedObject object) {
-        var applied = new GenericKubernetesResource();
-        applied.setApiVersion(object.kind().apiVersion());
-        applied.setKind(object.kind().title());
-        applied.setMetadata(new ObjectMetaBuilder().withName(object.name()).build());
-        applied.setAdditionalProperties(Map.of("status", object.status()));
-        var _ =
-                client.genericKubernetesResources(object.kind().resource())
-                        .withName(object.name())
-                        .subresource("status")
-                        .patch(APPLY, applied);
+        var metadata = new ObjectMetaBuilder().withName(object.name()).build();
+        client.applyStatus(object.kind(), MANAGER, metadata, Map.of("status", object.status()));
     }
 
     /** The same again is the same Event, and later. */
@@ -86,7 +67,8 @@ final class StatusApi implements AutoCloseable {
                         .withComponent(MANAGER)
                         .endSource()
                         .build();
-        var _ = client.v1().events().inNamespace(NAMESPACE).resource(event).patch(APPLY);
+        var events = client.fabric8().v1().events().inNamespace(NAMESPACE);
+        var _ = events.resource(event).patch(ClusterClient.applyAs(MANAGER));
     }
 
     @Override

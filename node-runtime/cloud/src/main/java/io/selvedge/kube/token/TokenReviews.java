@@ -7,13 +7,13 @@ import com.fasterxml.jackson.jr.ob.JSON;
 import io.fabric8.kubernetes.api.model.authentication.TokenReviewBuilder;
 import io.fabric8.kubernetes.api.model.authentication.TokenReviewStatus;
 import io.fabric8.kubernetes.client.KubernetesClient;
-import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.selvedge.enrollment.BoundToken;
 import io.selvedge.enrollment.TokenSettings;
+import io.selvedge.intent.manifest.NodeManifest;
 import io.selvedge.join.JoinRefused;
 import io.selvedge.kube.client.ApiAccess;
-import io.selvedge.intent.manifest.NodeManifest;
+import io.selvedge.kube.client.ClusterClient;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -41,7 +41,7 @@ public final class TokenReviews implements BoundToken.Review, BoundToken.Nodes, 
     private final TokenSettings settings;
     private final String audience;
     private final Semaphore turn = new Semaphore(1, true);
-    private volatile @Nullable KubernetesClient client;
+    private volatile @Nullable ClusterClient client;
 
     public TokenReviews(TokenSettings settings, String fabric) {
         this.settings = settings;
@@ -136,10 +136,10 @@ public final class TokenReviews implements BoundToken.Review, BoundToken.Nodes, 
     private KubernetesClient client() throws IOException {
         var open = client;
         if (open == null) {
-            open = new KubernetesClientBuilder().withConfig(settings.access().config()).build();
+            open = new ClusterClient(settings.access());
             client = open;
         }
-        return open;
+        return open.fabric8();
     }
 
     /** The next review connects anew. */

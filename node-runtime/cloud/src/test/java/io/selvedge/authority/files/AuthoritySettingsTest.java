@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.files.AuthorityFolders.ClusterSource;
+import io.selvedge.intent.IntentKind;
 import io.selvedge.kube.client.ApiAccess;
-import io.selvedge.intent.kubernetes.IntentKind;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
 import java.nio.file.Files;

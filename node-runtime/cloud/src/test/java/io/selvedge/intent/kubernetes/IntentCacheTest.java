@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.intent.Declaration;
 import io.selvedge.intent.Declared;
+import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.manifest.ManifestReader;
 import java.time.Duration;
 import java.time.Instant;

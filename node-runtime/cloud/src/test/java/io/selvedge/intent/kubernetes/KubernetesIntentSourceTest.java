@@ -2,14 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.kubernetes;
 
-import io.selvedge.kube.client.ApiAccess;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.selvedge.intent.Declared;
+import io.selvedge.intent.IntentKind;
+import io.selvedge.kube.client.ApiAccess;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -18,7 +18,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** The audit in memory: the past is played again for each question. Thread-safe. */
-public final class MemoryAuditTrail implements AuditTrail, Recorder, DisplayNames {
+public final class MemoryAuditTrail implements AuditTrail, DisplayNames {
     private final Map<EntityId, List<AuditEvent>> past = new TreeMap<>();
     private final Map<EntityKind, Map<String, Naming>> names = new TreeMap<>();
 
@@ -26,7 +26,6 @@ public final class MemoryAuditTrail implements AuditTrail, Recorder, DisplayName
 
     private record Part(EntityId entity, String part) {}
 
-    @Override
     public synchronized void record(List<AuditEvent> happenings) {
         for (var next : happenings) {
             var known = past.computeIfAbsent(next.entity(), _ -> new ArrayList<>());

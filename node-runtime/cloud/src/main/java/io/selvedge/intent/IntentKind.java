@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-package io.selvedge.intent.kubernetes;
+package io.selvedge.intent;
 
-import io.fabric8.kubernetes.client.dsl.base.ResourceDefinitionContext;
 import java.util.EnumSet;
 import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** A kind of objects that intent is made of, as Kubernetes names it; the Fabric first. */
-public enum IntentKind {
+public enum IntentKind implements ApiKind {
     FABRIC("selvedge.io", "v1alpha1", "Fabric", "fabrics", Life.SELDOM_ENDS),
     NODE("", "v1", "Node", "nodes", Life.SELDOM_ENDS),
     COMMUNITY("fabedge.io", "v1alpha1", "Community", "communities", Life.SELDOM_ENDS),
@@ -48,52 +49,50 @@ public enum IntentKind {
     }
 
     /** Whether many of them may end at once without anybody's word. */
-    boolean comesAndGoes() {
+    public boolean comesAndGoes() {
         return life == Life.COMES_AND_GOES;
     }
 
     /** Whether its objects have their names within a namespace. */
-    boolean isNamespaced() {
+    @Override
+    public boolean isNamespaced() {
         return this == SERVICE || this == ENDPOINTS;
     }
 
     /** Whether a cluster may do without the kind, and get it later. */
-    boolean mayBeMissing() {
+    public boolean mayBeMissing() {
         return group.equals(CALICO) || this == SERVICE_CIDR;
     }
 
     /** Whether the fabric cannot go on without a word of them. */
-    boolean isVital() {
+    public boolean isVital() {
         return this == FABRIC || this == NODE || this == COMMUNITY;
     }
 
+    @Override
     public String apiVersion() {
         return group.isEmpty() ? version : group + "/" + version;
     }
 
     /** As manifests say it, {@code Node}. */
+    @Override
     public String title() {
         return title;
     }
 
     /** As paths and kubectl say it, {@code nodes}. */
+    @Override
     public String plural() {
         return plural;
     }
 
     /** As no other is called, {@code fabrics.selvedge.io}. */
-    String fullName() {
+    public String fullName() {
         return group.isEmpty() ? plural : plural + "." + group;
     }
 
-    /** As the client is told of it. */
-    public ResourceDefinitionContext resource() {
-        return new ResourceDefinitionContext.Builder()
-                .withGroup(group)
-                .withVersion(version)
-                .withKind(title)
-                .withPlural(plural)
-                .withNamespaced(isNamespaced())
-                .build();
+    /** Returns the kind with the given {@link #title}, or null if intent has no such kind. */
+    public static @Nullable IntentKind ofTitle(String title) {
+        return Stream.of(values()).filter(kind -> kind.title.equals(title)).findAny().orElse(null);
     }
 }

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.resource;
+
+import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.model.Payload;
+import io.selvedge.model.RecordType;
+import io.selvedge.model.Scope;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.replication.record.Signer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The entity of one Kubernetes Service, identified by {@code namespace/name}. It publishes the
+ * addresses, ports and pods of the Service.
+ *
+ * <p>Many Services share one service shard, so no entity publishes a roster there. The final record
+ * of a removed Service therefore remains in the shard.
+ */
+public final class ServiceEntity extends ResourceEntity {
+    public ServiceEntity(String cluster, String name, Signer signer) {
+        super(EntityKind.SERVICE, RecordType.SERVICE_SPEC, cluster, name, signer);
+    }
+
+    @Override
+    Scope recordScope(String name) {
+        return Scope.OfService.of(name);
+    }
+
+    @Override
+    Scope exclusiveScope(String name) {
+        return new Scope.OfService(name);
+    }
+
+    @Override
+    @Nullable Payload tombstone(@Nullable Payload last) {
+        return last instanceof ServiceSpec spec
+                ? ServiceSpec.gone(spec.namespace(), spec.name())
+                : null;
+    }
+}

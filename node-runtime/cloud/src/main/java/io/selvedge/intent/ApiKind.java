@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent;
+
+import org.jspecify.annotations.Nullable;
+
+/** A kind of Kubernetes object, and the objects of that kind that are listed and watched. */
+public interface ApiKind {
+    /** Returns the API group and version, such as {@code apps/v1}. */
+    String apiVersion();
+
+    /** Returns the {@code kind} field of a manifest, such as {@code Node}. */
+    String title();
+
+    /** Returns the resource name in API paths, such as {@code nodes}. */
+    String plural();
+
+    /** Returns whether the objects belong to a namespace. */
+    boolean isNamespaced();
+
+    /** Returns the only namespace to access, or null for all namespaces. */
+    default @Nullable String namespace() {
+        return null;
+    }
+
+    /** Returns the label selector for lists and watches, or null for all objects. */
+    default @Nullable String selector() {
+        return null;
+    }
+}

@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+/**
+ * Access to the Kubernetes API server. {@link io.selvedge.kube.client.ClusterClient} lists, watches
+ * and writes objects, and {@link io.selvedge.kube.client.ApiAccess} provides its credentials and
+ * timeouts.
+ */
+@NullMarked
+package io.selvedge.kube.client;
+
+import org.jspecify.annotations.NullMarked;
