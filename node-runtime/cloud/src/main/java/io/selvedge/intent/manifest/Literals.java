@@ -80,7 +80,8 @@ public final class Literals {
         String text = literal.value();
         int slash = text.indexOf('/');
         if (slash < 0 || !text.substring(slash + 1).matches("0|[1-9]\\d{0,2}")) {
-            throw new ManifestFault(literal, "'" + text + "' is not a CIDR", "write it as 10.244.1.0/24");
+            throw new ManifestFault(
+                    literal, "'" + text + "' is not a CIDR", "write it as 10.244.1.0/24");
         }
         var base = address(new Located<>(text.substring(0, slash), literal.place()));
         int length = Integer.parseInt(text.substring(slash + 1));
