@@ -137,6 +137,11 @@
       </dependency>
       <dependency>
         <groupId>io.selvedge</groupId>
+        <artifactId>drivers</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.selvedge</groupId>
         <artifactId>edge</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -158,6 +163,11 @@
       <dependency>
         <groupId>io.selvedge</groupId>
         <artifactId>lab</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.selvedge</groupId>
+        <artifactId>devtools</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -192,6 +202,12 @@
       <dependency>
         <groupId>io.selvedge</groupId>
         <artifactId>actors</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>io.selvedge</groupId>
+        <artifactId>drivers</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
       </dependency>

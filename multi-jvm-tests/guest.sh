@@ -20,7 +20,7 @@ export PATH=/usr/sbin:/usr/bin
 set -e
 mount -o remount,exec /run # the lab keeps CNI plugins there
 java() { /opt/java/bin/java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC --sun-misc-unsafe-memory-access=allow "$@"; }
-lab() { java -Dselvedge.dist=/opt/selvedge -cp /opt/selvedge/selvedge.jar io.selvedge.cli.Selvedge lab "$@"; }
+lab() { java -Dselvedge.dist=/opt/selvedge -cp /opt/selvedge/selvedge.jar:/opt/selvedge/dev/devtools.jar io.selvedge.devtools.DevTools lab "$@"; }
 on() { ip netns exec "selv-lab-$1" "${@:2}"; }
 END
   echo 'echo ALL HELD' >>"$machine/opt/try"

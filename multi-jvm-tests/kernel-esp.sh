@@ -9,10 +9,10 @@ cd "$(dirname "$0")/.."
 . multi-jvm-tests/guest.sh
 
 junit=$(sed -n 's,.*<junit.version>\(.*\)</junit.version>,\1,p' pom.xml)
-./mvnw -q -B -pl node-runtime/edge -am -Dquick -DskipTests package dependency:copy-dependencies -DoutputDirectory="$machine/opt/tests"
+./mvnw -q -B -pl node-runtime/drivers -am -Dquick -DskipTests package dependency:copy-dependencies -DoutputDirectory="$machine/opt/tests"
 ./mvnw -q -B -N dependency:copy -Dartifact="org.junit.platform:junit-platform-console-standalone:$junit" -DoutputDirectory="$machine/opt/junit"
 rm "$machine"/opt/tests/{jqwik,archunit}*
-cp -a node-runtime/edge/target/quick/target/test-classes "$machine/opt/"
+cp -a node-runtime/drivers/target/quick/target/test-classes "$machine/opt/"
 cp -a examples/standby "$machine/opt/lab"
 sed -i 's/nat: symmetric/nat: true/' "$machine/opt/lab/lab.yaml"
 

@@ -21,6 +21,7 @@
     <module>postgres</module>
     <module>simulator</module>
     <module>lab</module>
+    <module>devtools</module>
     <module>kubernetes</module>
     <module>acceptance</module>
   </modules>

@@ -18,6 +18,7 @@
 
   <modules>
     <module>jvici</module>
+    <module>drivers</module>
     <module>edge</module>
     <module>cloud</module>
     <module>cli</module>

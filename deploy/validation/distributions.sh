@@ -18,7 +18,10 @@ type mmdebstrap >/dev/null || apt-get install -qq -y --no-install-recommends mmd
   apt-get install -qq -y ubuntu-keyring >/dev/null || fail "noble needs the package ubuntu-keyring, which Debian 13 has and 12 lacks: bring it, or name the other two"
 ./selvedge package >/dev/null
 package=(target/package/*.deb)
-needs="$(dpkg-deb -f "$package" Depends Recommends Suggests | cut -d: -f2 | tr -d ' ' | paste -sd,)"
+needs="$(dpkg-deb -f "$package" Depends Recommends | cut -d: -f2 | tr -d ' ' | paste -sd,)"
+needs+=,iputils-ping,socat,conntrack,iptables,bind9-dnsutils # for the demo
+dist=/usr/lib/selvedge/dist
+[[ ! "$(dpkg-deb -c "$package")" =~ [/-](devtools|lab|simulator)[-.] ]] || fail "the package contains developer tools"
 
 for release in "${releases[@]}"; do
   components=main && [ "$release" != noble ] || components=main,universe
@@ -26,7 +29,11 @@ for release in "${releases[@]}"; do
   cp "$package" "$work/$release/selvedge.deb"
   inside "$release" dpkg -i /selvedge.deb >"$work/log" 2>&1 && [ -e "$work/$release/usr/lib/selvedge/dist/cloud.jsa" ] || fail "$(<"$work/log")"
   [[ "$(inside "$release" man selvedge-node-install)" = *EXAMPLES* ]] || fail "no man page"
-  inside "$release" selvedge demo --cut-seconds 20 >"$work/log" 2>&1 || fail "$(tail -n 40 "$work/log")"
+  # The package has no demo, so the checkout's developer tools run it on the installed JVM and jars.
+  cp -r target/dist/dev "$work/$release$dist" && cp -r examples/demo "$work/$release/demo"
+  inside "$release" $dist/../java/bin/java @$dist/cli.jvmoptions -Dselvedge.dist=$dist -cp $dist/selvedge.jar:$dist/dev/devtools.jar \
+    io.selvedge.devtools.DevTools demo -f /demo --cut-seconds 20 >"$work/log" 2>&1 || fail "$(tail -n 40 "$work/log")"
+  rm -r "$work/$release$dist/dev"
   inside "$release" dpkg -r selvedge >/dev/null
   [ ! -e "$work/$release/usr/lib/selvedge" ] || fail "$(find "$work/$release/usr/lib/selvedge")"
   step "$release: the demo holds, with strongSwan $(inside "$release" dpkg-query -Wf '${Version}' charon-systemd)"

@@ -24,7 +24,7 @@
   </properties>
 
   <dependencies>
-    <dependency><groupId>io.selvedge</groupId><artifactId>cli</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.selvedge</groupId><artifactId>devtools</artifactId><scope>test</scope></dependency>
     <dependency>
       <!-- Only so that it is tested before: both fill two cores. -->
       <groupId>io.selvedge</groupId><artifactId>kubernetes</artifactId><version>${project.version}</version>
@@ -109,6 +109,7 @@
       <dependencies>
         <dependency><groupId>io.selvedge</groupId><artifactId>cluster-core</artifactId><type>test-jar</type><scope>test</scope></dependency>
         <dependency><groupId>io.selvedge</groupId><artifactId>actors</artifactId><type>test-jar</type><scope>test</scope></dependency>
+        <dependency><groupId>io.selvedge</groupId><artifactId>drivers</artifactId><type>test-jar</type><scope>test</scope></dependency>
         <dependency><groupId>io.selvedge</groupId><artifactId>edge</artifactId><type>test-jar</type><scope>test</scope></dependency>
         <dependency><groupId>io.selvedge</groupId><artifactId>cloud</artifactId><type>test-jar</type><scope>test</scope></dependency>
         <dependency><groupId>io.selvedge</groupId><artifactId>simulator</artifactId><type>test-jar</type><scope>test</scope></dependency>

@@ -13,7 +13,7 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>cli</artifactId>
-  <description>The command line of a checkout: what a node's host has, and the rest</description>
+  <description>The shipped command line: the commands of a node plus fabric management</description>
 
   <properties>
     <!-- No other module is built meanwhile, and half of the tests wait. -->
@@ -22,8 +22,6 @@
 
   <dependencies>
     <dependency><groupId>io.selvedge</groupId><artifactId>cloud</artifactId></dependency>
-    <dependency><groupId>io.selvedge</groupId><artifactId>simulator</artifactId></dependency>
-    <dependency><groupId>io.selvedge</groupId><artifactId>lab</artifactId></dependency>
     <dependency><groupId>io.selvedge</groupId><artifactId>postgres</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.networknt</groupId><artifactId>json-schema-validator</artifactId><scope>test</scope></dependency>
@@ -151,6 +149,7 @@
       <id>shared-tests</id>
       <activation><property><name>!maven.test.skip</name></property></activation>
       <dependencies>
+        <dependency><groupId>io.selvedge</groupId><artifactId>drivers</artifactId><type>test-jar</type><scope>test</scope></dependency>
         <dependency><groupId>io.selvedge</groupId><artifactId>edge</artifactId><type>test-jar</type><scope>test</scope></dependency>
         <dependency><groupId>io.selvedge</groupId><artifactId>cloud</artifactId><type>test-jar</type><scope>test</scope></dependency>
         <dependency><groupId>com.code-intelligence</groupId><artifactId>jazzer</artifactId><version>${jazzer.version}</version><scope>test</scope></dependency>

@@ -13,11 +13,12 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>edge</artifactId>
-  <description>What every node runs: fabric actors, reconciler, drivers</description>
+  <description>What every node runs: fabric actors, reconciler</description>
 
   <dependencies>
     <dependency><groupId>io.selvedge</groupId><artifactId>cluster-core</artifactId></dependency>
     <dependency><groupId>io.selvedge</groupId><artifactId>dns</artifactId></dependency>
+    <dependency><groupId>io.selvedge</groupId><artifactId>drivers</artifactId></dependency>
     <dependency><groupId>io.selvedge</groupId><artifactId>jvici</artifactId></dependency>
     <dependency><groupId>com.typesafe.akka</groupId><artifactId>akka-actor-typed_2.13</artifactId></dependency>
     <dependency><groupId>com.typesafe.akka</groupId><artifactId>akka-slf4j_2.13</artifactId></dependency>
@@ -33,7 +34,7 @@
     <resources>
       <resource><directory>src/main/resources</directory></resource>
       <resource><directory>src/main/filtered</directory><filtering>true</filtering></resource>
-      <resource><directory>../../deploy/units</directory><targetPath>io/selvedge/cli/node</targetPath></resource>
+      <resource><directory>../../deploy/units</directory><targetPath>io/selvedge/process</targetPath></resource>
     </resources>
     <plugins>
       <plugin><artifactId>maven-failsafe-plugin</artifactId></plugin>
@@ -56,4 +57,15 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- What tests share with other modules' tests; a build without tests has none of it. -->
+      <id>shared-tests</id>
+      <activation><property><name>!maven.test.skip</name></property></activation>
+      <dependencies>
+        <dependency><groupId>io.selvedge</groupId><artifactId>drivers</artifactId><type>test-jar</type><scope>test</scope></dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

@@ -6,11 +6,14 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.jar.Attributes;
 import java.util.jar.JarFile;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -33,7 +36,6 @@ class EdgeClassPathIT {
                     "io/selvedge/actors/",
                     "io/selvedge/api/",
                     "io/selvedge/authority/",
-                    "io/selvedge/cli/",
                     "io/selvedge/kube/",
                     "io/selvedge/lab/",
                     "io/selvedge/manifests/",
@@ -47,11 +49,19 @@ class EdgeClassPathIT {
                     "org/yaml/",
                     "slick/");
 
+    private static final Predicate<String> DEVELOPER_TOOL =
+            Pattern.compile(
+                            "^(io/selvedge/(bench|devtools|fuzz|lab|postgres|sim|testkit)"
+                                    + "|com/code_intelligence|net/jqwik|org/junit|org/openjdk/jmh)/")
+                    .asPredicate();
+
     @Test
     void anEdgeHasNothingOfTheAuthorityNorOfTheLaboratory() throws IOException {
         var classes = classes(DIST.resolve("edge.jar"));
         assertThat(classes)
                 .contains("io/selvedge/node/Node.class", "akka/cluster/Cluster.class")
+                .contains("io/selvedge/driver/Commands.class")
+                .noneMatch(name -> name.matches("io/selvedge/cli/[^/]+"))
                 .noneMatch(name -> ELSEWHERE.stream().anyMatch(name::startsWith));
     }
 
@@ -62,6 +72,26 @@ class EdgeClassPathIT {
                         "io/selvedge/node/Node.class", "io/selvedge/authority/CloudAuthority.class")
                 .noneMatch(name -> name.startsWith("io/selvedge/lab/"))
                 .noneMatch(name -> name.startsWith("io/selvedge/sim/"));
+    }
+
+    /** The images contain the jars that these manifests list. */
+    @Test
+    void shippedManifestsListNoDeveloperTools() throws IOException {
+        for (var jar : List.of("edge.jar", "cloud.jar", "selvedge.jar")) {
+            assertThat(classes(DIST.resolve(jar))).as(jar).noneMatch(DEVELOPER_TOOL);
+        }
+    }
+
+    /** The Debian package contains the whole distribution except its {@code dev} directory. */
+    @Test
+    void onlyTheDevDirectoryContainsDeveloperTools() throws IOException {
+        try (var files = Files.walk(DIST)) {
+            for (var jar : files.filter(file -> file.toString().endsWith(".jar")).toList()) {
+                assertThat(entries(jar).stream().anyMatch(DEVELOPER_TOOL))
+                        .as("%s contains developer tools", jar)
+                        .isEqualTo(jar.startsWith(DIST.resolve("dev")));
+            }
+        }
     }
 
     private static List<String> classes(Path jar) throws IOException {

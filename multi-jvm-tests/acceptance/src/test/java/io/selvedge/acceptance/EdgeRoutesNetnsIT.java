@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.ip.IpDriver;
 import io.selvedge.driver.ip.ProbeNamespace;
+import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Scope;
-import io.selvedge.node.testing.NetworkNamespace;
 import io.selvedge.plan.BesideFlannel;
 import io.selvedge.plan.Diff;
 import io.selvedge.plan.Fabrics;

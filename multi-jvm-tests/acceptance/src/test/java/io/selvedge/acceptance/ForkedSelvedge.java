@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.acceptance;
 
-import io.selvedge.cli.Selvedge;
+import io.selvedge.devtools.DevTools;
 import io.selvedge.lab.Exec;
 import io.selvedge.lab.Jvm;
 import java.io.File;
@@ -29,7 +29,7 @@ record ForkedSelvedge(Process process, Path output) {
         var command = new ArrayList<>(within);
         // Whoever is started in the background ignores SIGINT, and so would all it starts.
         command.addAll(List.of("env", "--default-signal=INT"));
-        command.addAll(Jvm.of(Selvedge.class.getName(), List.of(arguments)));
+        command.addAll(Jvm.of(DevTools.class.getName(), List.of(arguments)));
         var process =
                 new ProcessBuilder(command)
                         .directory(LabUnderTest.checkout().toFile())

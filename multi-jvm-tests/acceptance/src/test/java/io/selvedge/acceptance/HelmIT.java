@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.selvedge.cli.Selvedge;
+import io.selvedge.devtools.DevTools;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.ChartInstall;
 import io.selvedge.lab.ClearTextCounters;
@@ -444,7 +444,7 @@ class HelmIT {
                                         + lab().files().resolve("kubernetes/admin.kubeconfig")));
         words.addAll(List.of(arguments));
         return Exec.must(
-                lab().netns("cloud1").command(Jvm.of(Selvedge.class.getName(), words)), "");
+                lab().netns("cloud1").command(Jvm.of(DevTools.class.getName(), words)), "");
     }
 
     private String sh(String line) {

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.selvedge.cli.Selvedge;
 import io.selvedge.cli.support.DurationArgument;
+import io.selvedge.devtools.DevTools;
 import io.selvedge.lab.Cut;
 import io.selvedge.lab.Exec;
 import io.selvedge.lab.Jvm;
@@ -346,7 +346,7 @@ mount --bind $0/tmpfiles /etc/tmpfiles.d
 exec "$@"
 """,
                                 folder.resolve(node).toString()));
-        command.addAll(Jvm.of(Selvedge.class.getName(), List.of(arguments)));
+        command.addAll(Jvm.of(DevTools.class.getName(), List.of(arguments)));
         return Exec.run(command, "");
     }
 

@@ -114,7 +114,10 @@ class StagedJarsIT {
 
     private static URLClassLoader staged() throws IOException {
         return new URLClassLoader(
-                new URL[] {DIST.resolve("selvedge.jar").toUri().toURL()},
+                new URL[] {
+                    DIST.resolve("selvedge.jar").toUri().toURL(),
+                    DIST.resolve("dev/devtools.jar").toUri().toURL()
+                },
                 ClassLoader.getPlatformClassLoader());
     }
 

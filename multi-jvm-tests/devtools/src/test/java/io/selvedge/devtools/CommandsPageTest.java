@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-package io.selvedge.cli;
+package io.selvedge.devtools;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.cli.Selvedge;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.node.testing.JsonSchemas;
 import java.io.IOException;
@@ -20,6 +21,10 @@ import org.junit.jupiter.api.Test;
 
 /** What {@code docs/commands.md} promises to programs is so. */
 class CommandsPageTest {
+    static {
+        DevTools.install();
+    }
+
     private static final Path PAGE = Path.of("../../docs/commands.md");
 
     @Test

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-package io.selvedge.cli;
+package io.selvedge.devtools;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
+import io.selvedge.cli.Selvedge;
 import io.selvedge.cli.node.NamedCommands;
 import io.selvedge.cli.node.NodeMain;
 import io.selvedge.cli.support.ExitCode;
@@ -27,6 +28,10 @@ import picocli.CommandLine.Model.CommandSpec;
 
 /** Every command explains itself, and its examples are true. */
 class CommandsTest {
+    static {
+        DevTools.install();
+    }
+
     private static final Pattern WORD = Pattern.compile("'([^']*)'|(\\S+)");
 
     /** Of a checkout, and of a node's host. */
@@ -77,7 +82,7 @@ class CommandsTest {
     @CsvSource({"selvedge, selvedge.txt", "selvedge test, test.txt"})
     void storedHelpEqualsTheProgramsHelp(String command, String name) {
         assertThat(Path.of("src/main/help", name))
-                .as("after a build: ./%s --help > node-runtime/cli/src/main/help/%s", command, name)
+                .as("after a build: ./%s --help > multi-jvm-tests/devtools/src/main/help/%s", command, name)
                 .hasContent(run(command + " --help"));
     }
 
@@ -89,6 +94,25 @@ class CommandsTest {
         }
         assertThat(run("selvedge help")).isEqualTo(help);
         assertThat(run("selvedge help lab cut")).isEqualTo(run("selvedge lab cut --help"));
+    }
+
+    @Test
+    void helpAssignsEveryTaskCommandToAGroup() {
+        var help = run("selvedge --help");
+        assertThat(help).contains("Local Lab Commands:\n  demo ", "Status Commands:\n  status ");
+        var other = help.substring(help.indexOf("Other Commands:"), help.indexOf("Exit codes:"));
+        assertThat(other.lines().filter(line -> line.matches("  \\S.*")))
+                .as("add a new or renamed command to HelpGroups")
+                .allMatch(line -> line.matches("  (version|completion|man\\w*|help) .*"));
+    }
+
+    @Test
+    void labExecExplainsTheMissingSeparator() {
+        var err = new StringWriter();
+        var line = Selvedge.commandLine("lab").setErr(new PrintWriter(err));
+        assertThat(line.execute("lab", "exec", "edge1-a", "ping", "-c", "1", "10.244.4.2"))
+                .isEqualTo(2);
+        assertThat(err.toString()).contains("'-c'", "put -- before").hasLineCount(1);
     }
 
     @Test

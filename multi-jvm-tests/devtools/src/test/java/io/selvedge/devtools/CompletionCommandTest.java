@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-package io.selvedge.cli;
+package io.selvedge.devtools;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.cli.Selvedge;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -19,6 +20,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** A real bash completes with the script. */
 class CompletionCommandTest {
+    static {
+        DevTools.install();
+    }
+
     /** Asks as bash does when somebody types the arguments and a tab. */
     private static final String TAB =
             """

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-package io.selvedge.cli;
+package io.selvedge.devtools;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -34,7 +34,7 @@ class LauncherTest {
                 List.of(
                         "selvedge",
                         "multi-jvm-tests/run-tests.sh",
-                        "node-runtime/cli/src/main/help/selvedge.txt")) {
+                        "multi-jvm-tests/devtools/src/main/help/selvedge.txt")) {
             write(file, Files.readString(Path.of("../..", file)));
         }
         write("jdk/release", "JAVA_VERSION=\"25\"\n");

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-package io.selvedge.cli;
+package io.selvedge.devtools;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.cli.Selvedge;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -14,6 +15,10 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** O2: every command has a man page. */
 class ManualCommandTest {
+    static {
+        DevTools.install();
+    }
+
     @Test
     void eachHasItsOptionsAndExamples(@TempDir Path folder) throws IOException {
         assertThat(

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-package io.selvedge.cli;
+package io.selvedge.devtools;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.cli.Selvedge;
 import io.selvedge.cli.node.FastPathArgs;
 import io.selvedge.socket.LineServer;
 import java.io.IOException;
@@ -24,6 +25,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** What is read without picocli ends as it does with it (R3). */
 class PlainQuestionTest {
+    static {
+        DevTools.install();
+    }
+
     private static final String BROKEN =
             """
             {"status":200,"body":{"at":"2026-01-01T00:00:00Z","from":"a","to":"b","subjects":["x/a","x/b"],\
@@ -133,7 +138,7 @@ class PlainQuestionTest {
                             "-Xlog:class+load",
                             "-cp",
                             System.getProperty("java.class.path"),
-                            Selvedge.class.getName(),
+                            DevTools.class.getName(),
                             "explain",
                             "a",
                             "b");

@@ -31,7 +31,8 @@ public final class Jvm {
                             "-Xlog:disable",
                             "-Dselvedge.dist=" + dist,
                             "-cp",
-                            dist + "/edge.jar:" + dist + "/selvedge.jar"));
+                            "%1$s/edge.jar:%1$s/selvedge.jar:%1$s/dev/devtools.jar"
+                                    .formatted(dist)));
         } else {
             command.addAll(List.of("-cp", System.getProperty("java.class.path")));
         }

@@ -3,15 +3,16 @@
 package io.selvedge.lab;
 
 import io.selvedge.cli.node.NodeMain;
-import io.selvedge.cli.node.NodeProgram;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;
+import io.selvedge.process.NodeProgram;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -118,8 +119,10 @@ public final class NodeProcess {
         try {
             var command =
                     List.of(Files.readString(Path.of("/proc/" + pid + "/cmdline")).split("\0", -1));
+            // Matches the arguments, because the main class differs between builds.
+            int at = Collections.indexOfSubList(command, List.of("node", "--config"));
             return command.getFirst().endsWith("/java")
-                    && command.contains(MAIN)
+                    && at > 0
                     && (command.contains(config.toString())
                             || command.contains(NodeSettings.INSTALLED.toString()));
         } catch (IOException ended) {

@@ -8,7 +8,6 @@ import io.selvedge.cli.node.NodeSocket;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricApi;
-import io.selvedge.lab.LabSession;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.node.settings.NodeSettings;
@@ -36,7 +35,6 @@ final class AuthorityClient implements FabricApi {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     @Mixin private final NodeSocket node;
-    private final String usualLab;
 
     @Option(
             names = "--api",
@@ -50,28 +48,23 @@ final class AuthorityClient implements FabricApi {
             description = "Where the certificate lies with which to ask.")
     private @Nullable Path enrolment;
 
-    @Option(
-            names = "--lab",
-            paramLabel = "NAME",
-            description = "The lab of this name; 'lab' when it is up and nobody else is named.")
-    private @Nullable String lab;
+    @Mixin private final LabSelector lab;
 
     AuthorityClient() {
-        this(new NodeSocket(), LabSession.DEFAULT);
+        this(new NodeSocket(), null);
     }
 
     /** Of whom a question names. */
     AuthorityClient(FastPathArgs question) {
-        this(new NodeSocket(question), LabSession.DEFAULT);
-        lab = question.whom().get("--lab");
+        this(new NodeSocket(question), question.whom().get("--lab"));
     }
 
     /**
-     * @param usualLab asked when it is up, nobody is named and no node is installed
+     * @param lab the value of {@code --lab} if the caller has already parsed it, or null
      */
-    AuthorityClient(NodeSocket node, String usualLab) {
+    AuthorityClient(NodeSocket node, @Nullable String lab) {
         this.node = node;
-        this.usualLab = usualLab;
+        this.lab = Selvedge.extension().labSelector(lab);
     }
 
     @Override
@@ -81,7 +74,7 @@ final class AuthorityClient implements FabricApi {
                 ? NodeSocket.ask(
                         Set.of("service", "resolve").contains(question)
                                 ? socket(parameters.get("from"))
-                                : socket(),
+                                : socket(null),
                         question,
                         parameters)
                 : get("/v1/" + question, parameters);
@@ -101,31 +94,18 @@ final class AuthorityClient implements FabricApi {
             throw new CommandException(
                     ExitCode.USAGE, "--api and --enrolment go together: add the other one");
         }
-        return NodeSocket.line(socket(), "GET " + target);
+        return NodeSocket.line(socket(null), "GET " + target);
     }
 
     /** A node of a lab speaks for itself, also while it is cut off. */
     private Path socket(@Nullable String of) {
-        var name = lab != null || node.path().isPresent() ? lab : usualLab;
-        return name == null || of == null
-                ? socket()
-                : LabSession.socket(name, of).orElseGet(this::socket);
-    }
-
-    private Path socket() {
-        if (lab != null) {
-            return LabSession.authoritySocket(lab);
-        }
-        return node.path()
-                .or(() ->
-                        LabSession.isUp(usualLab)
-                                ? Optional.of(LabSession.authoritySocket(usualLab))
-                                : Optional.empty())
+        var local = lab.isGiven() ? Optional.<Path>empty() : node.path();
+        return local.or(() -> lab.socket(of))
                 .orElseThrow(() ->
                         new CommandException(
                                 ExitCode.USAGE,
-                                "there is no %s, so say whom to ask: --config FILE of a node of this machine, --lab NAME, or --api URL with --enrolment FOLDER"
-                                        .formatted(NodeSettings.INSTALLED)));
+                                "cannot find a node to query: %s does not exist; use --config FILE for a node on this host, or --api URL with --enrolment FOLDER%s"
+                                        .formatted(NodeSettings.INSTALLED, lab.usageHint())));
     }
 
     private static Map<?, ?> overHttps(URI api, Path enrolment, String target) throws IOException {

@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.cli.node.CdsTrainingCommand;
-import io.selvedge.cli.node.ClassPreloader;
+import io.selvedge.cds.CdsTrainingCommand;
+import io.selvedge.cds.ClassPreloader;
 import io.selvedge.cli.node.NodeMain;
-import io.selvedge.lab.LabCommand;
+import io.selvedge.driver.Commands;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Role;
@@ -51,7 +51,8 @@ final class CdsKeysCommand implements Callable<Integer> {
             write(authority, node.getKey(), node.getValue(), now, random);
         }
         CliCdsTraining.play(folder);
-        ClassPreloader.loadWith(Selvedge.class, LabCommand.class, NodeMain.class);
+        ClassPreloader.loadWith(Selvedge.class, NodeMain.class, Commands.class);
+        Selvedge.extension().preloadClasses();
         return 0;
     }
 

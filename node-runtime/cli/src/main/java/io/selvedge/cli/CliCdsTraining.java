@@ -5,8 +5,6 @@ package io.selvedge.cli;
 import com.typesafe.config.ConfigUtil;
 import io.selvedge.cli.node.FastPathArgs;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.lab.LabException;
-import io.selvedge.lab.LabSession;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Writer;
@@ -20,7 +18,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /** Commands as people type them, to a cloud node that has something to tell of each kind. */
-final class CliCdsTraining {
+public final class CliCdsTraining {
     private static final String SOMETHING =
             """
             {"status":200,"body":{"at":"2026-12-31T00:00:00.5Z","from":"a","to":"b",
@@ -59,11 +57,6 @@ final class CliCdsTraining {
         var folder = Path.of(arguments[0]);
         for (var answer : ANSWERS) {
             play(folder, QUESTIONS, answer);
-        }
-        try {
-            LabSession.authoritySocket("rehearsal");
-        } catch (LabException none) {
-            // It has loaded what finds one.
         }
         var socket = folder.resolve("node.sock");
         try (var _ = serve(socket, SOMETHING)) {

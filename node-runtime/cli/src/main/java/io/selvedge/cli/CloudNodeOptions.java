@@ -2,12 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.cli.support.CommandException;
-import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.AuthorityFolder;
 import io.selvedge.enrollment.NodeEnrolment;
 import io.selvedge.enrollment.RunningAuthority;
-import io.selvedge.lab.LabSession;
 import io.selvedge.node.settings.NodeSettings;
 import java.time.Duration;
 import picocli.CommandLine.Mixin;
@@ -33,12 +30,6 @@ final class CloudNodeOptions {
 
     /** New machines of a lab reach only who listens in its cloud node's network. */
     void requireItsNetwork() {
-        var lab = manifests.labMeant();
-        if (lab != null && LabSession.authorityElsewhere(lab).isPresent()) {
-            throw new CommandException(
-                    ExitCode.USAGE,
-                    "machines of a lab reach its cloud node alone: 'selvedge lab add' does all of this, or begin with 'selvedge lab exec %s --lab %s --'"
-                            .formatted(LabSession.authorityElsewhere(lab).orElseThrow(), lab));
-        }
+        manifests.requireLabNetwork();
     }
 }

@@ -5,11 +5,11 @@ package io.selvedge.cli;
 import io.selvedge.apply.ManifestLocation;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.lab.LabSession;
 import io.selvedge.node.settings.NodeSettings;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Whose manifests a command is about. */
@@ -22,14 +22,10 @@ final class ManifestsOptions {
                             + " /etc/selvedge/node.conf).")
     private @Nullable Path config;
 
-    @Option(
-            names = "--lab",
-            paramLabel = "NAME",
-            description = "The lab of this name; 'lab' when it is up and nobody else is named.")
-    private @Nullable String lab;
+    @Mixin private LabSelector lab = Selvedge.extension().labSelector(null);
 
     boolean areGiven() {
-        return config != null || lab != null;
+        return config != null || lab.isGiven();
     }
 
     ManifestLocation place() {
@@ -38,24 +34,25 @@ final class ManifestsOptions {
 
     /** The settings of the cloud node that is meant. */
     Path config() {
-        var meant = labMeant();
-        if (meant == null) {
+        if (!usesLab()) {
             return config == null ? NodeSettings.INSTALLED : config;
         }
-        if (lab == null && !LabSession.isUp(meant)) {
-            throw new CommandException(
-                    ExitCode.USAGE,
-                    "there is no %s, so say whose manifests: --config FILE of the cloud node that reads them, or --lab NAME"
-                            .formatted(NodeSettings.INSTALLED));
-        }
-        return LabSession.authorityConfig(meant);
+        return lab.config()
+                .orElseThrow(() ->
+                        new CommandException(
+                                ExitCode.USAGE,
+                                "cannot find the manifests: %s does not exist; use --config FILE for the cloud node that reads them%s"
+                                        .formatted(NodeSettings.INSTALLED, lab.usageHint())));
     }
 
-    /** Null for a cloud node that is none of a lab. */
-    @Nullable String labMeant() {
-        if (lab != null || config != null) {
-            return config == null ? lab : null;
+    /** Throws if the command addresses a lab from outside the network of its authority node. */
+    void requireLabNetwork() {
+        if (usesLab()) {
+            lab.requireAuthorityNetwork();
         }
-        return Files.exists(NodeSettings.INSTALLED) ? null : LabSession.DEFAULT;
+    }
+
+    private boolean usesLab() {
+        return config == null && (lab.isGiven() || !Files.exists(NodeSettings.INSTALLED));
     }
 }

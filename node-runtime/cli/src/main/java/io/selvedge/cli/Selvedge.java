@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.bench.BenchCommand;
 import io.selvedge.cli.node.ConvergenceCommand;
 import io.selvedge.cli.node.DoctorCommand;
 import io.selvedge.cli.node.ExplainCommand;
@@ -14,75 +13,80 @@ import io.selvedge.cli.node.QueriesCommand;
 import io.selvedge.cli.node.ResolveCommand;
 import io.selvedge.cli.node.ServiceCommand;
 import io.selvedge.cli.node.WhyNotCommand;
-import io.selvedge.lab.LabCommand;
-import io.selvedge.lab.demo.DemoCommand;
-import io.selvedge.sim.SimulateCommand;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 
-/** The command {@code selvedge} of a checkout: what the host of a node has, and the rest. */
+/** The full {@code selvedge} command: the commands of {@link NodeMain} plus fabric management. */
 public final class Selvedge {
     private static final List<String> NAMES =
             List.of(
                     "apply",
                     "authority",
-                    "bench",
-                    "build",
                     "cluster-info",
                     "completion",
                     "convergence",
                     "delete",
-                    "demo",
                     "diff",
                     "doctor",
                     "enrol",
                     "explain",
-                    "fuzz",
                     "get",
                     "history",
-                    "images",
                     "invite",
-                    "lab",
                     "manual",
                     "migrate",
-                    "mutations",
                     "nodes",
-                    "package",
                     "ping",
                     "plan",
                     "revoke",
                     "service",
                     "resolve",
                     "queries",
-                    "simulate",
                     "status",
-                    "test",
                     "topology",
                     "train-keys",
                     "validate",
                     "why-not");
 
+    private static CliExtension extension = new CliExtension() {};
+
     private Selvedge() {}
+
+    /** Installs the extension for this JVM. Call this method before any command is created. */
+    public static void extend(CliExtension installed) {
+        extension = installed;
+    }
+
+    static CliExtension extension() {
+        return extension;
+    }
 
     public static void main(String[] args) {
         NodeMain.run(args, Selvedge::commandLine, Selvedge::answer);
     }
 
-    static FastPathArgs.@Nullable Answer answer(FastPathArgs question) {
+    /** Returns the fast-path handler for the arguments, or null if picocli must parse them. */
+    public static FastPathArgs.@Nullable Answer answer(FastPathArgs question) {
+        var lab = question.whom().get("--lab");
+        if (lab != null && !extension.labSelector(lab).isGiven()) {
+            return null;
+        }
         return question.command().equals("status")
                 ? new StatusCommand().answer(question)
                 : NodeMain.answer(question, new AuthorityClient(question));
     }
 
-    static CommandLine commandLine(String... args) {
-        var line = NodeMain.commandLine(new NamedCommands(NAMES, Selvedge::make), args);
+    /** Returns the root command. If {@code args} name a subcommand, it has only that subcommand. */
+    public static CommandLine commandLine(String... args) {
+        var names = new ArrayList<>(NAMES);
+        names.addAll(extension.commands().names());
+        var line = NodeMain.commandLine(new NamedCommands(names, Selvedge::make), args);
         line.getCommandSpec()
                 .usageMessage()
-                .footer(
-                        "  selvedge lab up -f examples/demo",
-                        "  selvedge doctor",
-                        "  selvedge help lab");
+                .footer("  selvedge status", "  selvedge doctor", "  selvedge help apply");
+        extension.customizeHelp(line);
         return line;
     }
 
@@ -90,27 +94,19 @@ public final class Selvedge {
         return switch (name) {
             case "apply" -> new RolloutCommand.Apply();
             case "authority" -> new AuthorityCommand();
-            case "bench" -> new BenchCommand();
-            case "build" -> new LauncherCommand.BuildCheckout();
             case "cluster-info" -> new ClusterInfoCommand();
-            case "images" -> new LauncherCommand.BuildImages();
             case "manual" -> new ManualCommand();
             case "migrate" -> new MigrateCommand();
-            case "package" -> new LauncherCommand.BuildPackage();
             case "completion" -> new CompletionCommand();
             case "convergence" -> new ConvergenceCommand(new AuthorityClient());
             case "delete" -> new RolloutCommand.Delete();
-            case "demo" -> new DemoCommand();
             case "diff" -> new DiffCommand();
             case "doctor" -> new DoctorCommand(new AuthorityClient());
             case "enrol" -> new EnrolCommand();
             case "explain" -> new ExplainCommand(new AuthorityClient());
-            case "fuzz" -> new LauncherCommand.RunFuzz();
             case "get" -> new GetCommand();
             case "history" -> new HistoryCommand();
             case "invite" -> new InviteCommand();
-            case "lab" -> new LabCommand();
-            case "mutations" -> new LauncherCommand.RunMutations();
             case "nodes" -> new NodesCommand();
             case "ping" -> new PingCommand(new AuthorityClient());
             case "plan" -> new PlanCommand();
@@ -118,14 +114,12 @@ public final class Selvedge {
             case "resolve" -> new ResolveCommand(new AuthorityClient());
             case "queries" -> new QueriesCommand();
             case "service" -> new ServiceCommand(new AuthorityClient());
-            case "simulate" -> new SimulateCommand();
             case "status" -> new StatusCommand();
-            case "test" -> new LauncherCommand.RunTests();
             case "topology" -> new TopologyCommand();
             case "train-keys" -> new CdsKeysCommand();
             case "validate" -> new ValidateCommand();
             case "why-not" -> new WhyNotCommand(new AuthorityClient());
-            default -> throw NamedCommands.unknown(name);
+            default -> extension.commands().make().apply(name);
         };
     }
 }

@@ -18,7 +18,7 @@ import picocli.CommandLine.Spec;
         name = "validate",
         description = {
             "Say what is wrong in manifests, each with its file, line, field and fix, and end with 1.",
-            "With --config or --lab they are held against all that the authority has; without a PATH, that is what is checked."
+            "With --config, also check them against the authority's manifests. Without a PATH, check only the authority's manifests."
         },
         footer = {
             "  selvedge validate examples/demo",

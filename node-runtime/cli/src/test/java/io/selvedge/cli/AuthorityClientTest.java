@@ -89,7 +89,7 @@ class AuthorityClientTest {
     }
 
     private static @Nullable Object asked(Path installed, String... args) throws IOException {
-        var client = new AuthorityClient(new NodeSocket(installed), "neverup");
+        var client = new AuthorityClient(new NodeSocket(installed), null);
         new CommandLine(new Asking(client)).parseArgs(args);
         return client.get("/v1/status", Map.of()).get("node");
     }

@@ -12,6 +12,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.jar.Attributes;
+import java.util.jar.JarOutputStream;
+import java.util.jar.Manifest;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -33,9 +36,13 @@ class NodeProgramTest {
     static void build() throws IOException {
         demo = DemoPlace.make(home.resolve("machine"));
         dist = Files.createDirectory(home.resolve("dist"));
-        for (var file : List.of("edge.jar", "cloud.jar", "node.jvmoptions", "cloud.jvmoptions")) {
+        for (var file : List.of("cloud.jar", "node.jvmoptions", "cloud.jvmoptions")) {
             Files.createFile(dist.resolve(file));
         }
+        var manifest = new Manifest();
+        manifest.getMainAttributes().put(Attributes.Name.MANIFEST_VERSION, "1.0");
+        manifest.getMainAttributes().put(Attributes.Name.MAIN_CLASS, "io.selvedge.AnyMain");
+        new JarOutputStream(Files.newOutputStream(dist.resolve("edge.jar")), manifest).close();
         System.setProperty(DIST, dist.toString());
     }
 
@@ -58,7 +65,7 @@ class NodeProgramTest {
         Files.writeString(config, Files.readString(demo.config()).replace("cloud1", "edge1"));
         assertThat(installed(config))
                 .isEqualTo(printed(config))
-                .contains("-cp %s/edge.jar io.selvedge".formatted(dist))
+                .contains("-cp %s/edge.jar io.selvedge.AnyMain node ".formatted(dist))
                 .doesNotContain("cloud");
     }
 

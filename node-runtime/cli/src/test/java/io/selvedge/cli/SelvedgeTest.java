@@ -5,12 +5,17 @@ package io.selvedge.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.jr.ob.JSON;
+import io.selvedge.cli.node.FastPathArgs;
+import io.selvedge.cli.node.NamedCommands;
+import io.selvedge.cli.node.NodeMain;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
+import picocli.CommandLine;
 
 class SelvedgeTest {
     private final StringWriter out = new StringWriter();
@@ -33,9 +38,6 @@ class SelvedgeTest {
         assertThat(run("version", "-o", "xml")).isEqualTo(2);
         assertThat(err.toString()).contains("xml").hasLineCount(1);
         err.getBuffer().setLength(0);
-        assertThat(run("lab", "exec", "edge1-a", "ping", "-c", "1", "10.244.4.2")).isEqualTo(2);
-        assertThat(err.toString()).contains("'-c'", "put -- before").hasLineCount(1);
-        err.getBuffer().setLength(0);
         assertThat(run()).isEqualTo(2);
         assertThat(err.toString())
                 .startsWith("selvedge: name one of ")
@@ -43,6 +45,39 @@ class SelvedgeTest {
                 .endsWith("; see 'selvedge --help'\n")
                 .doesNotContain("train")
                 .hasLineCount(1);
+    }
+
+    @Test
+    void shippedCommandHasNoDeveloperTools() {
+        var root = Selvedge.commandLine();
+        assertThat(root.getSubcommands())
+                .containsKey("status")
+                .doesNotContainKeys(
+                        "bench build demo fuzz images lab mutations package simulate test"
+                                .split(" "));
+        assertHelpOmitsLabs(root);
+    }
+
+    @Test
+    void shippedCommandRejectsTheLabOption() {
+        var fastPath = Objects.requireNonNull(FastPathArgs.of("status", "--lab", "demo"));
+        assertThat(Selvedge.answer(fastPath)).isNull();
+        assertThat(run("status", "--lab", "demo")).isEqualTo(2);
+        assertThat(err.toString()).contains("Unknown option", "--lab");
+    }
+
+    @Test
+    void helpOmitsEmptyGroups() {
+        assertThat(Selvedge.commandLine().getUsageMessage())
+                .containsSubsequence("Setup Commands:", "Configuration Commands:", "  apply ");
+        assertThat(NodeMain.commandLine(NamedCommands.NONE).getUsageMessage())
+                .containsSubsequence("Troubleshooting Commands:", "  doctor ")
+                .doesNotContain("Configuration Commands:");
+    }
+
+    private static void assertHelpOmitsLabs(CommandLine command) {
+        assertThat(command.getUsageMessage()).doesNotContain("--lab", "selvedge lab");
+        command.getSubcommands().values().forEach(SelvedgeTest::assertHelpOmitsLabs);
     }
 
     /** For them the JVM looks into every jar, which takes longer than the command. */

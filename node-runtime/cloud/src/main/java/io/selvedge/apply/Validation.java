@@ -54,7 +54,7 @@ public record Validation(List<String> errors, String good, List<String> notes) {
         if (!fabric) {
             return new Validation(
                     says(whole.rejections().stream().map(each -> each.error()).toList()),
-                    "%s is good by itself; whether it fits the others shows with --config or --lab"
+                    "%s is valid on its own; use --config to check it against the other manifests"
                             .formatted(GivenManifests.name(path)),
                     notes);
         }

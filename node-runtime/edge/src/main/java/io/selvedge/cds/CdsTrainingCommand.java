@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-package io.selvedge.cli.node;
+package io.selvedge.cds;
 
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
@@ -130,7 +130,8 @@ public final class CdsTrainingCommand implements Callable<Integer> {
                 authority.answer("GET /v1/status");
             }
             // A node comes to most of them within its first minute.
-            ClassPreloader.loadWith(Node.class, View.class, ViciClient.class, DnsServer.class);
+            ClassPreloader.loadWith(
+                    Node.class, Commands.class, View.class, ViciClient.class, DnsServer.class);
             resolve(port);
             rehearse();
             act(fabric);

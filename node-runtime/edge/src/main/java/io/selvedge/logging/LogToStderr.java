@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-package io.selvedge.cli.node;
+package io.selvedge.logging;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-package io.selvedge.cli.node;
+package io.selvedge.process;
+
 
 /**
  * Gives memory back that the heap holds and no longer needs. The serial collector cleans the old
  * generation, and shrinks it, only when that is full: a node would keep for ever what its start, or
  * an hour of trouble, has taken. Used by one thread.
  */
-final class IdleHeap {
+public final class IdleHeap {
     /** Looks between two of the heap's size. */
     private static final int EVERY = 10;
 
@@ -28,7 +29,7 @@ final class IdleHeap {
      * Collects when the heap grew by an eighth since the last time, a cloud node's by half; that
      * takes an edge some 50 ms.
      */
-    void look() {
+    public void look() {
         long grown = runtime.totalMemory() - left;
         if (small
                 ? (looks++ % EVERY == 0 && grown > Math.max(GROWTH_MIN, left / 8))

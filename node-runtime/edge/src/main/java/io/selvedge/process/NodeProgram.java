@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-package io.selvedge.cli.node;
+package io.selvedge.process;
 
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.model.Role;
 import io.selvedge.node.settings.Identity;
 import java.io.File;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.jar.Attributes;
+import java.util.jar.JarFile;
 
 /**
  * What a build starts a node with, whoever starts it: the launcher, systemd or a lab.
@@ -24,7 +27,7 @@ public record NodeProgram(Path dist) {
      * That of this process. Its classes can not tell where it is: they may come from an archive,
      * which names the folder that it was made in.
      */
-    static NodeProgram own() {
+    public static NodeProgram own() {
         var told = System.getProperty("selvedge.dist");
         var jar = Path.of(System.getProperty("java.class.path").split(File.pathSeparator, 2)[0]);
         return new NodeProgram(
@@ -37,7 +40,7 @@ public record NodeProgram(Path dist) {
     }
 
     /** Starts a node: a cloud node has more on its class path, and more room. */
-    public List<String> command(Identity node, Path config) {
+    public List<String> command(Identity node, Path config) throws IOException {
         boolean cloud = node.grant().roles().contains(Role.CLOUD);
         var command = new ArrayList<String>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
@@ -54,8 +57,14 @@ public record NodeProgram(Path dist) {
         command.add("-cp");
 
         command.add(file(EDGE) + (cloud ? File.pathSeparator + file("cloud.jar") : ""));
-        command.addAll(List.of(NodeMain.class.getName(), "node", "--config", config.toString()));
+        command.addAll(List.of(mainClass(), "node", "--config", config.toString()));
         return command;
+    }
+
+    private String mainClass() throws IOException {
+        try (var jar = new JarFile(file(EDGE).toFile())) {
+            return jar.getManifest().getMainAttributes().getValue(Attributes.Name.MAIN_CLASS);
+        }
     }
 
     private Path file(String name) {

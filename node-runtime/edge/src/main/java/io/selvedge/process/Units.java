@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-package io.selvedge.cli.node;
+package io.selvedge.process;
 
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  *
  * @param root the machine's root folder, as seen from here
  */
-record Units(Path root) {
+public record Units(Path root) {
     private static final String FOLDER = "etc/systemd/system";
     private static final String DROP_INS = ".service.d";
     private static final String NODE = "selvedge.service";
@@ -48,7 +48,7 @@ record Units(Path root) {
      * @param leases where host-local keeps the addresses of pods, none of which outlives a boot
      * @param command starts the node
      */
-    void write(Path bootFilter, Path leases, List<String> command) throws IOException {
+    public void write(Path bootFilter, Path leases, List<String> command) throws IOException {
         Stream.concat(Stream.of(bootFilter, leases).map(Path::toString), command.stream())
                 .filter(word -> SPECIAL.matcher(word).find())
                 .findFirst()
@@ -70,7 +70,7 @@ record Units(Path root) {
     }
 
     /** The units of other IKE daemons that would have started at the next boot. */
-    List<String> replaced() {
+    public List<String> replaced() {
         return OTHERS.stream()
                 .filter(other ->
                         Files.isSymbolicLink(
@@ -79,7 +79,7 @@ record Units(Path root) {
     }
 
     /** Removes them, and folders that are empty then. */
-    void remove() throws IOException {
+    public void remove() throws IOException {
         for (var want : WANTS.entrySet()) {
             var wishes = folder().resolve(want.getKey());
             if (Files.deleteIfExists(wishes.resolve(want.getValue())) && isEmpty(wishes)) {

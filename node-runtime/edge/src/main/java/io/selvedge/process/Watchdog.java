@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-package io.selvedge.cli.node;
+package io.selvedge.process;
 
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.node.LivenessCheck;
@@ -17,9 +17,9 @@ import org.slf4j.LoggerFactory;
  * stand meanwhile: when a thread died of what nobody caught, or a part is silent for a minute.
  * Tells systemd that all is well while it is (sd_notify(3), {@code WatchdogSec} of the unit).
  */
-final class Watchdog {
+public final class Watchdog {
     /** Time between two looks. */
-    static final Duration LOOK = Duration.ofSeconds(2);
+    public static final Duration LOOK = Duration.ofSeconds(2);
 
     private static final Logger LOG = LoggerFactory.getLogger(Watchdog.class);
 
@@ -40,7 +40,7 @@ final class Watchdog {
     private long lookedAt;
     private long wellAt;
 
-    Watchdog(LivenessCheck node) {
+    public Watchdog(LivenessCheck node) {
         this(
                 node,
                 System::nanoTime,
@@ -67,12 +67,12 @@ final class Watchdog {
     }
 
     /** From now on no thread dies alone. */
-    static void guardThreads() {
+    public static void guardThreads() {
         Thread.setDefaultUncaughtExceptionHandler(
                 (thread, end) -> halt("thread '" + thread.getName() + "' died", end));
     }
 
-    void look() {
+    public void look() {
         long now = nanos.getAsLong();
         var silent = node.hung();
         if (silent.isEmpty() || now - lookedAt > 2 * GRACE.toNanos()) {
@@ -89,7 +89,7 @@ final class Watchdog {
         }
     }
 
-    static void halt(String why, @Nullable Throwable cause) {
+    public static void halt(String why, @Nullable Throwable cause) {
         try {
             LOG.atError()
                     .setCause(cause)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-package io.selvedge.cli.node;
+package io.selvedge.logging;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -35,7 +35,7 @@ class LogLineTest {
         assertThat(line.doLayout(event(Level.ERROR, thrown)))
                 .matches("(?s)" + WHEN + "ERROR i\\.s\\.n\\.machine\\.Reconciler brought 3\n.*")
                 .contains(
-                        "\njava.lang.IllegalStateException: not now\n\tat io.selvedge.cli.node.LogLine")
+                        "\njava.lang.IllegalStateException: not now\n\tat io.selvedge.logging.LogLine")
                 .contains("\nCaused by: java.io.IOException: disk full\n")
                 .satisfies(text -> assertThat(text.lines().count()).isBetween(4L, 27L));
     }

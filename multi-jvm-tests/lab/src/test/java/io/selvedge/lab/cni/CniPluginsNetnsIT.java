@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.cni.CniContract;
 import io.selvedge.driver.cni.CniDriver;
+import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.node.testing.NetworkNamespace;
 import io.selvedge.plan.Diff;
 import io.selvedge.plan.Planned;
 import io.selvedge.plan.Reason;

@@ -5,7 +5,7 @@ package io.selvedge.driver.cni;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.Driver;
-import io.selvedge.node.testing.Golden;
+import io.selvedge.driver.testing.Golden;
 import io.selvedge.plan.Conflist;
 import io.selvedge.plan.Diff;
 import io.selvedge.plan.Planned;

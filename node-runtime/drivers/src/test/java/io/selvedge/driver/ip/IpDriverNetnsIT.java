@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.driver.Driver;
+import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.node.testing.NetworkNamespace;
 import io.selvedge.plan.HostConfig;
 import io.selvedge.plan.IpResource;
 import java.io.IOException;

@@ -5,7 +5,7 @@ package io.selvedge.driver.ip;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.selvedge.node.testing.NetworkNamespace;
+import io.selvedge.driver.testing.NetworkNamespace;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;

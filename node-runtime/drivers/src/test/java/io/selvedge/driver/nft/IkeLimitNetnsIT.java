@@ -5,7 +5,7 @@ package io.selvedge.driver.nft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.selvedge.node.testing.NetworkNamespace;
+import io.selvedge.driver.testing.NetworkNamespace;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;

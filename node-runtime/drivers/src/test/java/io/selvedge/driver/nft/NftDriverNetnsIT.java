@@ -5,7 +5,7 @@ package io.selvedge.driver.nft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.Driver;
-import io.selvedge.node.testing.NetworkNamespace;
+import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.plan.Diff;
 import io.selvedge.plan.FilterResource;
 import java.io.IOException;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.driver.ip.KernelMonitor;
-import io.selvedge.node.testing.NetworkNamespace;
+import io.selvedge.driver.testing.NetworkNamespace;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;

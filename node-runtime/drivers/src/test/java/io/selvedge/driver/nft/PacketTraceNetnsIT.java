@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.nft.PacketTrace.Flow;
 import io.selvedge.driver.nft.PacketTrace.Trail;
+import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.IpAddress;
-import io.selvedge.node.testing.NetworkNamespace;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;

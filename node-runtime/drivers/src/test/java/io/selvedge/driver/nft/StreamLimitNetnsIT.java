@@ -5,8 +5,8 @@ package io.selvedge.driver.nft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Cidr;
-import io.selvedge.node.testing.NetworkNamespace;
 import io.selvedge.plan.FilterResource;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -8,6 +8,8 @@ import io.selvedge.node.Installation;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.plan.HostConfig;
+import io.selvedge.process.NodeProgram;
+import io.selvedge.process.Units;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

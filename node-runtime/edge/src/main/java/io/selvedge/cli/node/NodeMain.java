@@ -3,6 +3,7 @@
 package io.selvedge.cli.node;
 
 import com.fasterxml.jackson.jr.ob.JSON;
+import io.selvedge.cds.CdsTrainingCommand;
 import io.selvedge.cli.support.CommandGroup;
 import io.selvedge.cli.support.FabricApi;
 import java.io.IOException;

@@ -26,6 +26,7 @@ final class StandardHelp {
      */
     static CommandLine of(CommandLine root, Function<String, CommandLine> commands) {
         explain(root.getCommandSpec());
+        HelpGroups.install(root);
         var codes = new LinkedHashMap<String, String>();
         for (var code : ExitCode.values()) {
             codes.put((code.code() < 10 ? " " : "") + code.code(), code.meaning());

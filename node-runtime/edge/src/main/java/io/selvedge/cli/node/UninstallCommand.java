@@ -7,6 +7,7 @@ import io.selvedge.cli.support.CommandSummary;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.node.Installation;
 import io.selvedge.node.settings.NodeSettings;
+import io.selvedge.process.Units;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

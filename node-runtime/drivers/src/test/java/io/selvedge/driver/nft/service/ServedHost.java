@@ -3,9 +3,9 @@
 package io.selvedge.driver.nft.service;
 
 import io.selvedge.driver.nft.NftDriver;
+import io.selvedge.driver.testing.EchoServer;
+import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Cidr;
-import io.selvedge.node.testing.EchoServer;
-import io.selvedge.node.testing.NetworkNamespace;
 import io.selvedge.plan.Diff;
 import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.Planned;

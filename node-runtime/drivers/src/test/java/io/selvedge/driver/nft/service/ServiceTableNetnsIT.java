@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft.service;
 
-import static io.selvedge.node.testing.EchoServer.REFUSED;
-import static io.selvedge.node.testing.EchoServer.SILENT;
+import static io.selvedge.driver.testing.EchoServer.REFUSED;
+import static io.selvedge.driver.testing.EchoServer.SILENT;
 import static io.selvedge.plan.service.Frontend.Kind.CLUSTER_IP;
 import static io.selvedge.plan.service.Frontend.Kind.HOST_PORT;
 import static io.selvedge.plan.service.Frontend.Kind.NODE_PORT;
@@ -17,8 +17,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.selvedge.driver.ServiceTable;
 import io.selvedge.driver.ServiceTableContract;
-import io.selvedge.node.testing.EchoServer;
-import io.selvedge.node.testing.NetworkNamespace;
+import io.selvedge.driver.testing.EchoServer;
+import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.plan.service.Frontend;
 import java.io.IOException;
 import java.io.UncheckedIOException;

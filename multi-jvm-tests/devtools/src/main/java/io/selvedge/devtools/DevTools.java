@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.devtools;
+
+import io.selvedge.bench.BenchCommand;
+import io.selvedge.cds.ClassPreloader;
+import io.selvedge.cli.CliExtension;
+import io.selvedge.cli.LabSelector;
+import io.selvedge.cli.Selvedge;
+import io.selvedge.cli.node.HelpGroups;
+import io.selvedge.cli.node.HelpGroups.Group;
+import io.selvedge.cli.node.NamedCommands;
+import io.selvedge.lab.LabCommand;
+import io.selvedge.lab.demo.DemoCommand;
+import io.selvedge.sim.SimulateCommand;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+
+/**
+ * The main class of {@code ./selvedge} in a source checkout. It adds the developer commands and the
+ * {@code --lab} option to {@link Selvedge}.
+ */
+public final class DevTools implements CliExtension {
+    private static final String LAB_COMMANDS = "demo lab";
+    private static final String DEVELOPMENT_COMMANDS =
+            "build test simulate bench fuzz mutations images package";
+
+    private DevTools() {}
+
+    public static void main(String[] args) {
+        install();
+        Selvedge.main(args);
+    }
+
+    /** Adds the developer tools to every command line that this JVM creates from now on. */
+    static void install() {
+        Selvedge.extend(new DevTools());
+    }
+
+    @Override
+    public NamedCommands commands() {
+        var names = (LAB_COMMANDS + " " + DEVELOPMENT_COMMANDS).split(" ");
+        return new NamedCommands(List.of(names), DevTools::create);
+    }
+
+    @Override
+    public LabSelector labSelector(@Nullable String name) {
+        return new LabOption(name);
+    }
+
+    @Override
+    public void customizeHelp(CommandLine root) {
+        HelpGroups.install(
+                root,
+                new Group("Local Lab", LAB_COMMANDS),
+                new Group("Development", DEVELOPMENT_COMMANDS));
+        root.getCommandSpec()
+                .usageMessage()
+                .footer(
+                        "  selvedge lab up -f examples/demo",
+                        "  selvedge doctor",
+                        "  selvedge help lab");
+    }
+
+    @Override
+    public void preloadClasses() throws IOException {
+        ClassPreloader.loadWith(DevTools.class, LabCommand.class);
+    }
+
+    private static Object create(String name) {
+        return switch (name) {
+            case "bench" -> new BenchCommand();
+            case "build" -> new LauncherCommand.BuildCheckout();
+            case "demo" -> new DemoCommand();
+            case "fuzz" -> new LauncherCommand.RunFuzz();
+            case "images" -> new LauncherCommand.BuildImages();
+            case "lab" -> new LabCommand();
+            case "mutations" -> new LauncherCommand.RunMutations();
+            case "package" -> new LauncherCommand.BuildPackage();
+            case "simulate" -> new SimulateCommand();
+            case "test" -> new LauncherCommand.RunTests();
+            default -> throw NamedCommands.unknown(name);
+        };
+    }
+}

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.devtools;
+
+import io.selvedge.cli.LabSelector;
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.lab.LabSession;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The {@code --lab} option that the product's commands accept in a source checkout. */
+final class LabOption extends LabSelector {
+    @Option(
+            names = "--lab",
+            paramLabel = "NAME",
+            description =
+                    "Use the lab with this name (default: 'lab', if it is running and no node is"
+                            + " selected or installed).")
+    private @Nullable String name;
+
+    LabOption(@Nullable String name) {
+        this.name = name;
+    }
+
+    @Override
+    public boolean isGiven() {
+        return name != null;
+    }
+
+    @Override
+    public Optional<Path> config() {
+        return isSelected() ? Optional.of(LabSession.authorityConfig(lab())) : Optional.empty();
+    }
+
+    @Override
+    public Optional<Path> socket(@Nullable String node) {
+        if (!isSelected()) {
+            return Optional.empty();
+        }
+        var own = node == null ? Optional.<Path>empty() : LabSession.socket(lab(), node);
+        return own.isPresent() ? own : Optional.of(LabSession.authoritySocket(lab()));
+    }
+
+    @Override
+    public void requireAuthorityNetwork() {
+        var authority = LabSession.authorityElsewhere(lab());
+        if (authority.isPresent()) {
+            throw new CommandException(
+                    ExitCode.USAGE,
+                    "lab hosts can reach this command only on the lab's cloud node: use 'selvedge lab add', or prefix the command with 'selvedge lab exec %s --lab %s --'"
+                            .formatted(authority.get(), lab()));
+        }
+    }
+
+    @Override
+    public String usageHint() {
+        return ", or --lab NAME";
+    }
+
+    private boolean isSelected() {
+        return isGiven() || LabSession.isUp(LabSession.DEFAULT);
+    }
+
+    private String lab() {
+        return Objects.requireNonNullElse(name, LabSession.DEFAULT);
+    }
+}

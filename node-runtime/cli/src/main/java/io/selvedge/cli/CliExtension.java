@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli;
+
+import io.selvedge.cli.node.NamedCommands;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+
+/**
+ * Adds the developer tools of a source checkout to the {@code selvedge} command. The default
+ * methods add nothing, and define the behaviour of the shipped command.
+ */
+public interface CliExtension {
+    /** Returns the additional top-level commands. */
+    default NamedCommands commands() {
+        return NamedCommands.NONE;
+    }
+
+    /**
+     * Returns a new mixin for a command that can address a lab.
+     *
+     * @param name the value of {@code --lab} if the caller has already parsed it, or null
+     */
+    default LabSelector labSelector(@Nullable String name) {
+        return new LabSelector();
+    }
+
+    /** Adjusts the help text of the root command. */
+    default void customizeHelp(CommandLine root) {}
+
+    /** Loads the extension's classes while a class data sharing (CDS) archive is recorded. */
+    default void preloadClasses() throws IOException {}
+}

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli;
+
+import java.nio.file.Path;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+
+/**
+ * A picocli mixin that selects a lab, which is a test fabric on the local host. This base class
+ * declares no option and never finds a lab. A {@link CliExtension} supplies a subclass that adds
+ * {@code --lab}.
+ */
+@Command
+public class LabSelector {
+    /** Returns whether the command line names a lab. */
+    public boolean isGiven() {
+        return false;
+    }
+
+    /** Returns the configuration file of the lab's authority node, or empty if there is no lab. */
+    public Optional<Path> config() {
+        return Optional.empty();
+    }
+
+    /**
+     * Returns the socket of a lab node, or empty if there is no lab.
+     *
+     * @param node the node's name; null or an unknown name selects the authority node
+     */
+    public Optional<Path> socket(@Nullable String node) {
+        return Optional.empty();
+    }
+
+    /** Throws unless this process runs in the network namespace of the lab's authority node. */
+    public void requireAuthorityNetwork() {}
+
+    /** Returns the text to append to an error message that lists the ways to select a node. */
+    public String usageHint() {
+        return "";
+    }
+}

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli.node;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import picocli.CommandLine;
+import picocli.CommandLine.Help;
+import picocli.CommandLine.IHelpSectionRenderer;
+import picocli.CommandLine.Model.UsageMessageSpec;
+
+/**
+ * Groups the top-level commands by task in {@code selvedge --help}. Empty groups are omitted, and
+ * commands without a group are listed last.
+ */
+public final class HelpGroups implements IHelpSectionRenderer {
+    /**
+     * A section of the command list.
+     *
+     * @param commands the command names in display order, separated by spaces
+     */
+    public record Group(String title, String commands) {}
+
+    private static final List<Group> PRODUCT =
+            List.of(
+                    new Group("Setup", "enrol enroll invite join node migrate"),
+                    new Group("Configuration", "get validate diff plan apply delete"),
+                    new Group("Status", "status nodes topology cluster-info convergence history"),
+                    new Group(
+                            "Troubleshooting",
+                            "doctor why-not explain ping service resolve queries dns-log swanctl"
+                                    + " support-bundle"),
+                    new Group("Security and Recovery", "cert revoke authority"));
+
+    private final List<Group> groups;
+
+    private HelpGroups(List<Group> groups) {
+        this.groups = groups;
+    }
+
+    /** Makes {@code root} list the {@code extra} groups first, and then the product's groups. */
+    public static void install(CommandLine root, Group... extra) {
+        var groups = new ArrayList<>(List.of(extra));
+        groups.addAll(PRODUCT);
+        root.getCommandSpec().usageMessage().commandListHeading("");
+        root.getHelpSectionMap()
+                .put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, new HelpGroups(groups));
+    }
+
+    @Override
+    public String render(Help help) {
+        var remaining = new LinkedHashMap<>(help.subcommands());
+        var text = new StringBuilder();
+        for (var group : groups) {
+            var commands = new LinkedHashMap<String, Help>();
+            for (var name : group.commands().split(" ", -1)) {
+                var command = remaining.remove(name);
+                if (command != null) {
+                    commands.put(name, command);
+                }
+            }
+            text.append(section(help, group.title(), commands));
+        }
+        return text.append(section(help, "Other", remaining)).toString();
+    }
+
+    private static String section(Help help, String title, Map<String, Help> commands) {
+        return commands.isEmpty()
+                ? ""
+                : help.createHeading("%n%s Commands:%n", title) + help.commandList(commands);
+    }
+}
