@@ -41,7 +41,7 @@ public final class DevTools implements CliExtension {
 
     @Override
     public NamedCommands commands() {
-        var names = (LAB_COMMANDS + " " + DEVELOPMENT_COMMANDS).split(" ");
+        var names = (LAB_COMMANDS + " " + DEVELOPMENT_COMMANDS).split(" ", -1);
         return new NamedCommands(List.of(names), DevTools::create);
     }
 

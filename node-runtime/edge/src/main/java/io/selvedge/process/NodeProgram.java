@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.jar.Attributes;
 import java.util.jar.JarFile;
 
@@ -63,7 +64,8 @@ public record NodeProgram(Path dist) {
 
     private String mainClass() throws IOException {
         try (var jar = new JarFile(file(EDGE).toFile())) {
-            return jar.getManifest().getMainAttributes().getValue(Attributes.Name.MAIN_CLASS);
+            var attributes = jar.getManifest().getMainAttributes();
+            return Objects.requireNonNull(attributes.getValue(Attributes.Name.MAIN_CLASS));
         }
     }
 

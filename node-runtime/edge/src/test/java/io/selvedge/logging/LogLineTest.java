@@ -26,14 +26,14 @@ class LogLineTest {
         assertThat(line.doLayout(event))
                 .matches(
                         WHEN
-                                + "INFO  i\\.s\\.n\\.machine\\.Reconciler brought 3 driver=\"ip\" n=\"2\"\n");
+                                + "INFO  i\\.s\\.n\\.r\\.Reconciler brought 3 driver=\"ip\" n=\"2\"\n");
     }
 
     @Test
     void saysWhatWasThrownAndWhy() {
         var thrown = new IllegalStateException("not now", new IOException("disk full"));
         assertThat(line.doLayout(event(Level.ERROR, thrown)))
-                .matches("(?s)" + WHEN + "ERROR i\\.s\\.n\\.machine\\.Reconciler brought 3\n.*")
+                .matches("(?s)" + WHEN + "ERROR i\\.s\\.n\\.r\\.Reconciler brought 3\n.*")
                 .contains(
                         "\njava.lang.IllegalStateException: not now\n\tat io.selvedge.logging.LogLine")
                 .contains("\nCaused by: java.io.IOException: disk full\n")
