@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.devtools;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+
+import io.selvedge.cli.Selvedge;
+import io.selvedge.cli.node.NamedCommands;
+import io.selvedge.cli.node.NodeMain;
+import io.selvedge.cli.support.ExitCode;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** Every command explains itself, and its examples are true. */
+class CommandsTest {
+    static {
+        DevTools.install();
+    }
+
+    private static final Pattern WORD = Pattern.compile("'([^']*)'|(\\S+)");
+
+    /** Of a checkout, and of a node's host. */
+    static Stream<String> commands() {
+        return Stream.of(Selvedge.commandLine(), NodeMain.commandLine(NamedCommands.NONE))
+                .flatMap(CommandsTest::withSubcommands)
+                .map(line -> line.getCommandSpec().qualifiedName())
+                .distinct();
+    }
+
+    static Stream<CommandLine> withSubcommands(CommandLine line) {
+        return Stream.concat(
+                Stream.of(line),
+                line.getSubcommands().values().stream().flatMap(CommandsTest::withSubcommands));
+    }
+
+    @ParameterizedTest
+    @MethodSource("commands")
+    void saysWhatItIsAndGivesExamples(String name) {
+        var command = spec(name);
+        assertThat(command.usageMessage().description()[0]).as(name).endsWith(".");
+        command.args()
+                .forEach(each -> assertThat(each.description()).as(each.toString()).isNotEmpty());
+        var examples = examples(command);
+        assertThat(examples).as(name).isNotEmpty();
+        for (var example : examples) {
+            assertThat(example).startsWith(name);
+            assertThatCode(() ->
+                            Selvedge.commandLine(arguments(example)).parseArgs(arguments(example)))
+                    .as(example)
+                    .doesNotThrowAnyException();
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("commands")
+    void answersHelpAndVersion(String name) {
+        for (var help : List.of("-h", "--help")) {
+            assertThat(run(name + " " + help)).contains("Usage: " + name, "Examples:", "--version");
+        }
+        for (var version : List.of("-V", "--version")) {
+            assertThat(run(name + " " + version)).startsWith("selvedge ").hasLineCount(1);
+        }
+    }
+
+    /** The launcher prints these files when there is no build that it could ask. */
+    @ParameterizedTest
+    @CsvSource({"selvedge, selvedge.txt", "selvedge test, test.txt"})
+    void storedHelpEqualsTheProgramsHelp(String command, String name) {
+        assertThat(Path.of("src/main/help", name))
+                .as("after a build: ./%s --help > multi-jvm-tests/devtools/src/main/help/%s", command, name)
+                .hasContent(run(command + " --help"));
+    }
+
+    @Test
+    void theRootTellsHowCommandsEnd() {
+        var help = run("selvedge --help");
+        for (var code : ExitCode.values()) {
+            assertThat(help).containsPattern(" %d +%s".formatted(code.code(), code.meaning()));
+        }
+        assertThat(run("selvedge help")).isEqualTo(help);
+        assertThat(run("selvedge help lab cut")).isEqualTo(run("selvedge lab cut --help"));
+    }
+
+    @Test
+    void helpAssignsEveryTaskCommandToAGroup() {
+        var help = run("selvedge --help");
+        assertThat(help).contains("Local Lab Commands:\n  demo ", "Status Commands:\n  status ");
+        var other = help.substring(help.indexOf("Other Commands:"), help.indexOf("Exit codes:"));
+        assertThat(other.lines().filter(line -> line.matches("  \\S.*")))
+                .as("add a new or renamed command to HelpGroups")
+                .allMatch(line -> line.matches("  (version|completion|man\\w*|help) .*"));
+    }
+
+    @Test
+    void labExecExplainsTheMissingSeparator() {
+        var err = new StringWriter();
+        var line = Selvedge.commandLine("lab").setErr(new PrintWriter(err));
+        assertThat(line.execute("lab", "exec", "edge1-a", "ping", "-c", "1", "10.244.4.2"))
+                .isEqualTo(2);
+        assertThat(err.toString()).contains("'-c'", "put -- before").hasLineCount(1);
+    }
+
+    @Test
+    void aLabMayHaveTheNameOfACommand() {
+        assertThat(
+                        Selvedge.commandLine()
+                                .parseArgs("lab", "--lab", "add", "status")
+                                .asCommandLineList())
+                .extracting(line -> line.getCommandName())
+                .containsExactly("selvedge", "lab", "status");
+    }
+
+    @Test
+    void theOneThatIsNamedIsMadeAlone() {
+        var names = new TreeSet<>(Selvedge.commandLine().getSubcommands().keySet());
+        names.remove("help");
+        assertThat(names)
+                .isNotEmpty()
+                .allSatisfy(name ->
+                        assertThat(Selvedge.commandLine(name).getSubcommands())
+                                .containsOnlyKeys(name));
+    }
+
+    private static CommandSpec spec(String name) {
+        var line = Selvedge.commandLine(arguments(name));
+        for (var word : arguments(name)) {
+            line = Objects.requireNonNull(line.getSubcommands().get(word));
+        }
+        return line.getCommandSpec();
+    }
+
+    /** Lines that begin with the program; one that ends with a backslash goes on. */
+    private static List<String> examples(CommandSpec command) {
+        var text = String.join("\n", command.usageMessage().footer()).replace("%%", "%");
+        return text.replaceAll("\\\\\n *", "")
+                .lines()
+                .filter(line -> line.startsWith("  selvedge"))
+                .map(String::strip)
+                .toList();
+    }
+
+    private static String[] arguments(String line) {
+        var words = new ArrayList<String>();
+        WORD.matcher(line)
+                .results()
+                .forEach(word -> words.add(word.group(1) == null ? word.group(2) : word.group(1)));
+        return Arrays.copyOfRange(words.toArray(String[]::new), 1, words.size());
+    }
+
+    private static String run(String line) {
+        var out = new StringWriter();
+        int code =
+                Selvedge.commandLine(arguments(line))
+                        .setOut(new PrintWriter(out))
+                        .setErr(new PrintWriter(out))
+                        .execute(arguments(line));
+        assertThat(code).as("%s: %s", line, out).isZero();
+        return out.toString();
+    }
+}

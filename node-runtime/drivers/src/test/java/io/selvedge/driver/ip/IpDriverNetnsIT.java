@@ -1,0 +1,342 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.ip;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.selvedge.driver.Driver;
+import io.selvedge.driver.testing.NetworkNamespace;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
+import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.IpResource;
+import java.io.IOException;
+import java.util.List;
+import java.util.TreeSet;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@Tag("kernel")
+class IpDriverNetnsIT extends IpContract {
+    private final NetworkNamespace node = NetworkNamespace.create("machine-ip");
+
+    @AfterEach
+    void delete() throws IOException {
+        probe().remove();
+        node.close();
+    }
+
+    @Override
+    protected Driver<IpResource> opened() {
+        return new IpDriver(
+                node.commands(),
+                new TreeSet<>(List.of(SETTING)),
+                new TreeSet<>(List.of("lo")),
+                probe());
+    }
+
+    private ProbeNamespace probe() {
+        return new ProbeNamespace(node.commands(), node.name() + "-probe");
+    }
+
+    @Override
+    protected boolean isLasting(String key) {
+        return key.startsWith("sysctl ") || key.startsWith("forwarding ");
+    }
+
+    @Override
+    protected void drift(String key) {
+        var rest = key.substring(key.indexOf(' ') + 1);
+        switch (IpKeys.parse(key)) {
+            case IpResource.Device _ -> node.exec("ip link del " + rest);
+            case IpResource.Address(var address, _) ->
+                    node.exec("ip address del %s dev selvedge0".formatted(address.asCidr()));
+            case IpResource.Unreachable _ -> node.exec("ip route del unreachable " + rest);
+            case IpResource.EdgeRoute(var to, _) ->
+                    node.exec("ip route del %s table 223".formatted(to));
+            case IpResource.DeviceRoute _ -> node.exec("ip route del " + rest);
+            case IpResource.RuleToMain(var to, _) ->
+                    node.exec("ip %s rule del to %s".formatted(to.isV6() ? "-6" : "-4", to));
+            case IpResource.NearRule rule ->
+                    node.exec(
+                            "ip %s rule del priority %d"
+                                    .formatted(rule.to().isV6() ? "-6" : "-4", rule.priority()));
+            case IpResource.RuleToTable rule ->
+                    node.exec(
+                            "ip %s rule del priority %d"
+                                    .formatted(rule.v6() ? "-6" : "-4", rule.priority()));
+            case IpResource.ProbeRule rule -> loseRule(rule.from(), rule.priority());
+            case IpResource.AnswerRule rule -> loseRule(rule.from(), rule.priority());
+            case IpResource.ProbeStop rule -> loseRule(rule.from(), rule.priority());
+            case IpResource.SourceRule rule -> loseRule(rule.from(), rule.priority());
+            case IpResource.SpecificRule _, IpResource.UplinkRoute _ ->
+                    throw new AssertionError("UplinksIT has these");
+            case IpResource.Precedence _ -> throw new AssertionError("follows from other rules");
+            case IpResource.PodBridge(var name, _) ->
+                    node.exec("ip address flush dev %s scope global".formatted(name));
+            case IpResource.ProbePod _ -> node.exec("ip link del selvedge-probe");
+            case IpResource.PathRoute _, IpResource.ProbeRoute _ ->
+                    throw new AssertionError("of another driver");
+            case IpResource.Forwarder _, IpResource.Sysctl _ ->
+                    throw new AssertionError("a setting cannot be lost");
+        }
+    }
+
+    private void loseRule(IpAddress from, int priority) {
+        node.exec("ip %s rule del priority %d".formatted(from.isV6() ? "-6" : "-4", priority));
+    }
+
+    @Test
+    void theDeviceIsABridgeWithoutPortsThatComesUpAgain() throws IOException {
+        reconcile(first());
+        assertThat(node.exec("ip -d link show selvedge0")).contains("bridge", "alias selvedge");
+        node.exec("ip link set selvedge0 down");
+        reconcile(first());
+        assertStanding(first());
+        assertThat(node.exec("ip link show selvedge0")).contains(",UP");
+    }
+
+    @Test
+    void aForeignSettingIsSetBack() throws IOException {
+        reconcile(first());
+        node.exec("sysctl -q -w " + SETTING + "=1");
+        reconcile(first());
+        assertThat(node.exec("sysctl -n " + SETTING).strip()).isEqualTo("0");
+    }
+
+    @Test
+    void aDeviceThatSomebodyStoppedForwardsAgain() throws IOException {
+        reconcile(first());
+        for (var setting : List.of("forwarding=0", "rp_filter=1")) {
+            node.exec("sysctl -q -w net.ipv4.conf.lo." + setting);
+            assertThat(opened().observe()).doesNotContain("forwarding dev lo");
+            reconcile(first());
+            assertStanding(first());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"route del default", "route flush dev eth0", "address flush dev eth0"})
+    void aProbePodThatLostItsWayIsMadeAnew(String mishap) throws IOException {
+        reconcile(first());
+        node.exec("ip -n %s %s".formatted(probe().name(), mishap));
+        reconcile(first());
+        assertThat(node.exec("ip -n %s route show default".formatted(probe().name())))
+                .contains("via 10.244.1.1");
+    }
+
+    @Test
+    void aPodOnAnotherBridgeIsNamedAndLeftThere() throws IOException {
+        reconcile(first());
+        try (var pod = NetworkNamespace.create("machine-pod")) {
+            NetworkNamespace.wire(node, "veth1", pod, "eth0");
+            pod.exec("ip address add 10.244.1.2/24 dev eth0");
+            node.exec("ip link add docker0 type bridge");
+            node.exec("ip link set veth1 master docker0");
+            reconcile(first());
+
+            var driver = opened();
+            var _ = driver.observe();
+            assertThat(driver.hindrance()).contains("another bridge than cni0", "veth1");
+            assertThat(node.exec("ip link show veth1")).contains("master docker0");
+        }
+    }
+
+    @Test
+    void thePodBridgeHasNoAddressButItsGateways() throws IOException {
+        reconcile(first());
+        node.exec("ip address add 10.42.7.1/24 dev cni0");
+        node.exec("ip route add 198.51.100.0/24 dev cni0 src 10.244.1.1");
+        reconcile(first());
+        assertStanding(first());
+        assertThat(node.exec("ip route show dev cni0"))
+                .as("went with its address, which was taken off for a moment")
+                .contains("198.51.100.0/24");
+        assertThat(node.exec("ip -4 -o address show dev cni0"))
+                .contains("10.244.1.1/24")
+                .doesNotContain("10.42.7.1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"ip link del cni0", "ip link set veth1 nomaster"})
+    void podsThatLostTheBridgeArePluggedInAgainAndNobodyElse(String mishap) throws IOException {
+        reconcile(first());
+        try (var pod = NetworkNamespace.create("machine-pod");
+                var other = NetworkNamespace.create("machine-pod")) {
+            NetworkNamespace.wire(node, "veth1", pod, "eth0");
+            NetworkNamespace.wire(node, "veth2", other, "eth0");
+            pod.exec("ip address add 10.244.1.2/24 dev eth0");
+            other.exec("ip address add 172.17.0.2/24 dev eth0");
+            node.exec("ip link set veth1 master cni0");
+            node.exec(
+                    "ip link set cni0 address 02:00:00:00:00:07"); // as when the plugin came first
+            assertThat(pod.succeeds("ping -c 1 -W 5 10.244.1.1")).isTrue();
+
+            node.exec(mishap);
+            reconcile(first());
+
+            assertStanding(first());
+            assertThat(pod.succeeds("ping -c 1 -W 2 10.244.1.1"))
+                    .as("whatever MAC the gateway had")
+                    .isTrue();
+            assertThat(node.exec("ip -d link show veth1")).contains("hairpin on");
+            assertThat(node.exec("ip link show veth2")).doesNotContain("master");
+        }
+    }
+
+    @Test
+    void theGatewayKeepsItsAddressWhilePodsComeAndGo() throws IOException {
+        reconcile(first());
+        node.exec(
+                "ip link add veth1 address 00:00:00:00:00:01 master cni0 type veth peer name veth2");
+        assertThat(node.exec("ip link show cni0")).contains("02:53:0a:f4:01:01");
+    }
+
+    /** The probe has the last address of its range, and would show none of these. */
+    @ParameterizedTest
+    @CsvSource({
+        "ip rule add to 10.244.2.0/26 lookup main priority 50, 'ip rule show priority 50'",
+        "ip rule add from 10.244.1.7 lookup 77 priority 60, 'ip rule show priority 60'",
+        "ip route add blackhole 10.244.1.0/26, 'ip route del 10.244.1.0/26'",
+        "ip -6 route add blackhole fd44:0:0:1::/80, 'ip -6 route del fd44:0:0:1::/80'"
+    })
+    void whatDivertsSomePodsAloneIsNamed(String command, String named) throws IOException {
+        reconcile(first());
+        node.exec("ip rule add to 198.51.100.0/24 lookup 77 priority 40");
+        node.exec("ip rule add to 10.244.3.0/26 lookup 77 priority 5000");
+        node.exec("ip address replace fd44:0:0:1::1/128 dev selvedge0 nodad");
+        var driver = opened();
+        driver.observe();
+        assertThat(driver.hindrance()).isNull();
+        node.exec(command);
+        assertThat(driver.hindrance()).contains(named);
+    }
+
+    /** Its rules come as wg-quick(8) adds them, each before all others. */
+    @ParameterizedTest
+    @CsvSource({
+        "-4, 10.244.0.0/16, 10.244.1.0/24, 10.244.2.7, 198.51.100.7",
+        "-6, fd44::/48, fd44:0:0:1::/64, fd44:0:0:2::7, 2001:db8::7"
+    })
+    void packetsToPodsPassOverTheRulesOfAVpn(
+            String family, String cluster, String pods, String pod, String other)
+            throws IOException {
+        var all = Cidr.parse(cluster);
+        var plan =
+                List.<IpResource>of(
+                        new IpResource.Unreachable(all),
+                        new IpResource.RuleToMain(Cidr.parse(pods), HostConfig.FIRST_PRIORITY),
+                        new IpResource.RuleToMain(all, HostConfig.LAST_PRIORITY),
+                        new IpResource.Precedence(all));
+        var ip = "ip " + family + " ";
+        var bare = node.exec(ip + "rule");
+        reconcile(plan);
+        var alone = node.exec(ip + "rule");
+        node.exec("ip link add vpn0 up type bridge");
+        node.exec(ip + "route add default dev vpn0 table 51820");
+        var vpn =
+                List.of(
+                        "not fwmark 51820 table 51820",
+                        "table main suppress_prefixlength 0",
+                        "table 51820 priority 5270");
+
+        for (var rule : vpn) {
+            node.exec(ip + "rule add " + rule);
+            reconcile(plan);
+            assertStanding(plan);
+            assertThat(node.succeeds(ip + "route get " + pod)).as(node.exec(ip + "rule")).isFalse();
+            assertThat(node.exec(ip + "route get " + other)).contains("vpn0");
+        }
+        assertThat(node.exec(ip + "rule")).containsSubsequence("suppress_prefixlength", "fwmark");
+
+        vpn.forEach(rule -> node.exec(ip + "rule del " + rule));
+        reconcile(plan);
+        assertThat(node.exec(ip + "rule")).isEqualTo(alone);
+        node.exec(ip + "rule add " + vpn.getFirst());
+        reconcile(plan);
+        node.exec(ip + "rule del " + vpn.getFirst());
+        reconcile(List.of());
+        assertThat(node.exec(ip + "rule")).isEqualTo(bare);
+    }
+
+    /** As a pod of another node would reach a pod here. */
+    @Test
+    void theProbePodAnswersBehindTheBridge() throws IOException {
+        reconcile(first());
+        assertThat(node.succeeds("ping -c 1 -W 5 10.244.1.254")).isTrue();
+        assertThat(node.succeeds("ping -c 1 -W 5 fd44:0:0:1::fffe")).isTrue();
+        assertThat(probe().inside().run("", "ip", "-4", "route", "show", "default"))
+                .contains("via 10.244.1.1");
+    }
+
+    @Test
+    void whatIsForeignIsNeitherReportedNorTouched() throws IOException {
+        node.exec("ip link add foreign0 type bridge");
+        node.exec("ip link set foreign0 up");
+        node.exec("ip address add 192.0.2.1/32 dev foreign0");
+        node.exec("ip route add unreachable 10.250.0.0/16 metric 4278198272");
+        node.exec("ip route add 10.96.0.0/24 dev foreign0");
+        node.exec("ip rule add to 10.250.1.0/24 lookup main priority 99");
+        var foreign = snapshot();
+        assertThat(opened().observe()).allMatch(this::isLasting);
+
+        reconcile(first());
+        reconcile(List.of());
+
+        assertThat(snapshot()).isEqualTo(foreign);
+    }
+
+    /** It would take pods' packets away from their tunnel, which no probe need show. */
+    @Test
+    void aForeignRouteAmongThoseOfPathsIsNamed() throws IOException {
+        reconcile(first());
+        assertThat(opened().hindrance()).isNull();
+        node.exec("ip route add 10.244.2.0/24 dev selvedge0 table 219 proto 83");
+        assertThat(opened().hindrance()).isNull();
+        node.exec("ip route add 198.51.100.0/24 dev selvedge0 table 219");
+        assertThat(opened().hindrance()).as("to where no pods are").isNull();
+        node.exec("ip route add 10.244.2.128/25 dev selvedge0 table 219");
+        assertThat(opened().hindrance()).contains("10.244.2.128/25 dev selvedge0");
+        node.exec("ip route add blackhole 10.244.2.0/25 table 219");
+        assertThat(opened().hindrance()).contains("'ip route del 10.244.2.0/25 table 219'");
+    }
+
+    /** The kernel gives routes of IPv6 a metric that others may go below. */
+    @Test
+    void aForeignRouteToTheSamePodsIsNamedWhereItGoesFirst() throws IOException {
+        reconcile(first());
+        node.exec("ip route add fd44:2::/64 dev selvedge0 table 219 proto 83");
+        node.exec("ip route add fd44:2::/64 dev selvedge0 table 219 metric 2000");
+        assertThat(opened().hindrance()).isNull();
+        node.exec("ip route add fd44:2::/64 dev selvedge0 table 219 metric 100");
+        assertThat(opened().hindrance()).contains("/64 dev selvedge0 table 219");
+    }
+
+    @Test
+    void aDeviceOfAnotherKindWithOurNameIsRefused() {
+        node.exec("ip link add selvedge0 type veth peer name other0");
+        assertThatThrownBy(() -> reconcile(first()))
+                .isInstanceOf(IOException.class)
+                .hasMessageContaining("File exists")
+                .hasMessageContaining("remove it");
+    }
+
+    @Test
+    void aSettingOfADeviceToComeFailsAfterAllElseWasMade() throws IOException {
+        var early = new IpResource.Sysctl("net.ipv4.conf.ipsec0.send_redirects", "0");
+        var plan = List.<IpResource>of(new IpResource.Device("selvedge0"), early);
+        assertThatThrownBy(() -> reconcile(plan)).hasMessageContaining("ipsec0");
+        assertThat(opened().observe()).contains("device selvedge0");
+    }
+
+    private String snapshot() {
+        return node.exec("ip route show table main")
+                + node.exec("ip rule show")
+                + node.exec("ip -o address show scope global");
+    }
+}
