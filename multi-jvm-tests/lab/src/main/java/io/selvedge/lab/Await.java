@@ -22,6 +22,13 @@ public final class Await {
         return until(patience, Await::crowding, condition);
     }
 
+    /** Waits as {@link #until} does, and throws a {@link LabException} with the message on timeout. */
+    public static void require(Duration timeout, String message, BooleanSupplier condition) {
+        if (!until(timeout, condition)) {
+            throw new LabException(message);
+        }
+    }
+
     /** The same by the clock, however crowded the machine is. */
     public static boolean within(Duration time, BooleanSupplier condition) {
         return until(time, () -> 1, condition);

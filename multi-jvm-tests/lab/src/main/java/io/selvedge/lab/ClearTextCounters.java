@@ -83,24 +83,19 @@ public final class ClearTextCounters {
     String script(String router) {
         if (router.equals(LabTopology.WAN)) {
             return "table inet watch {\n\tcounter router { }\n"
-                    + chain("prerouting", "", "router")
+                    + chain("", "router")
                     + "}\n";
         }
         return "table inet watch {\n\tcounter from-lan { }\n\tcounter from-wan { }\n"
-                + chain(
-                        "prerouting",
-                        "iifname \"lan\" ",
-                        "from-lan",
-                        "iifname \"wan\" ",
-                        "from-wan")
+                + chain("iifname \"lan\" ", "from-lan", "iifname \"wan\" ", "from-wan")
                 + "}\ntable bridge watch {\n\tcounter frames { }\n"
-                + chain("prerouting", "", "frames")
+                + chain("", "frames")
                 + "}\n";
     }
 
-    private String chain(String hook, String... matchesAndCounters) {
+    private String chain(String... matchesAndCounters) {
         var text = new StringBuilder("\tchain seen {\n\t\ttype filter hook ");
-        text.append(hook).append(" priority -450; policy accept;\n");
+        text.append("prerouting priority -450; policy accept;\n");
         for (int i = 0; i < matchesAndCounters.length; i += 2) {
             for (var cidr : guarded) {
                 text.append(

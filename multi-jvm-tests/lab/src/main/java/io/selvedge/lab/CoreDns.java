@@ -6,7 +6,6 @@ import io.selvedge.lab.kubernetes.KubernetesPrograms;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
-import java.util.List;
 
 /** A real CoreDNS that reads the API server of a lab, set up as FabEdge's agent has it. */
 public record CoreDns(Process process) implements AutoCloseable {
@@ -45,15 +44,7 @@ public record CoreDns(Process process) implements AutoCloseable {
         var log = folder.resolve("coredns.log");
         var started =
                 new CoreDns(
-                        new ProcessBuilder(
-                                        netns.command(
-                                                List.of(
-                                                        programs.path("coredns"),
-                                                        "-conf",
-                                                        corefile.toString())))
-                                .redirectErrorStream(true)
-                                .redirectOutput(log.toFile())
-                                .start());
+                        netns.start(log, programs.path("coredns"), "-conf", corefile.toString()));
         if (!Await.until(
                 PATIENCE,
                 () ->

@@ -48,7 +48,7 @@ record CutPlan(SortedMap<String, String> scripts) {
                     "no node or site is '%s'; there are nodes %s and sites %s"
                             .formatted(
                                     name,
-                                    topology.nodes().stream().map(LabTopology.Node::name).toList(),
+                                    topology.nodeNames(),
                                     topology.sites().stream()
                                             .map(LabTopology.Site::name)
                                             .toList()));

@@ -69,24 +69,10 @@ final class FakeKubelet {
     /** Starts one process for all machines, which ends with the lab. */
     static void start(LabPaths paths, Lab lab) throws IOException {
         // kubectl reads what it patches, which no kubelet does.
-        Exec.must(
-                lab.kubectl(
-                        List.of(
-                                "create",
-                                "clusterrole",
-                                "played",
-                                "--verb=get",
-                                "--resource=nodes/status,pods/status")),
-                "");
-        Exec.must(
-                lab.kubectl(
-                        List.of(
-                                "create",
-                                "clusterrolebinding",
-                                "played",
-                                "--clusterrole=played",
-                                "--group=system:nodes")),
-                "");
+        lab.runKubectl(
+                "create", "clusterrole", "played", "--verb=get", "--resource=nodes/status,pods/status");
+        lab.runKubectl(
+                "create", "clusterrolebinding", "played", "--clusterrole=played", "--group=system:nodes");
         var command = new ArrayList<>(List.of("setsid"));
         command.addAll(
                 Jvm.of(FakeKubelet.class.getName(), List.of(paths.base().toString(), paths.lab())));

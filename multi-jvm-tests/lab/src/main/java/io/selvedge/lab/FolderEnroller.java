@@ -27,9 +27,15 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /** Enrols all nodes of a lab as an operator does: {@code selvedge enrol}, three times. */
-final class FolderEnroller implements Enroller {
-    @Override
-    public Fabric enrol(LabPaths paths, LabTopology topology) {
+final class FolderEnroller {
+    private FolderEnroller() {}
+
+    /**
+     * Enrolls all nodes of the manifests, with a fabric prefix that does not overlap the underlay.
+     *
+     * @throws LabException if the manifests are invalid
+     */
+    static Fabric enrol(LabPaths paths, LabTopology topology) {
         var intent = intent(paths);
         var publisher = publisher(intent);
         var random = new SecureRandom();

@@ -116,11 +116,20 @@ public final class Lab {
                     "nothing here is called '%s'; there are nodes %s, pods %s, wan and %s"
                             .formatted(
                                     name,
-                                    topology.nodes().stream().map(LabTopology.Node::name).toList(),
+                                    topology.nodeNames(),
                                     topology.pods().stream().map(LabTopology.Pod::name).toList(),
                                     topology.sites().stream().map(LabTopology.Site::box).toList()));
         }
         return paths.netns(name);
+    }
+
+    /** Unplugs a node, kills its processes and deletes its namespaces and those of its pods. */
+    void powerOff(LabTopology.Node node) {
+        var name = node.name();
+        var namespaces = new ArrayList<>(List.of(paths.netns(name), paths.netns(name + "-probe")));
+        topology.podsOf(name).forEach(pod -> namespaces.add(paths.netns(pod.name())));
+        new LabNetwork(paths, topology).unplug(node);
+        LabNetwork.end(namespaces);
     }
 
     public String podAddress(String pod) {
@@ -199,12 +208,7 @@ public final class Lab {
         if (!topology.hasNode(name)) {
             throw new LabException(
                     ExitCode.NOT_FOUND,
-                    "no node is '%s'; there are %s"
-                            .formatted(
-                                    name,
-                                    topology.nodes().stream()
-                                            .map(LabTopology.Node::name)
-                                            .toList()));
+                    "no node is '%s'; there are %s".formatted(name, topology.nodeNames()));
         }
         return topology.node(name);
     }
@@ -319,6 +323,11 @@ public final class Lab {
         return LabKubernetes.of(paths, fabric).kubectl(arguments);
     }
 
+    /** Runs kubectl against the lab's API server and returns its output. Throws if kubectl fails. */
+    public String runKubectl(String... arguments) {
+        return Exec.must(kubectl(List.of(arguments)), "");
+    }
+
     /**
      * The command that runs a line of bash where {@link ChartInstall} did, with its kubectl, helm
      * and selvedge.
@@ -380,7 +389,7 @@ public final class Lab {
     }
 
     /** With all that is in it, if it is there. */
-    static void delete(Path folder) {
+    public static void delete(Path folder) {
         if (!Files.exists(folder)) {
             return;
         }

@@ -21,21 +21,14 @@ final class LabBuilder {
     private final Manifests manifests;
     private final LabTopology topology;
     private final NodeConfig.Intent source;
-    private final Enroller enroller;
 
     private final Progress progress;
 
-    LabBuilder(
-            LabPaths paths,
-            Manifests manifests,
-            NodeConfig.Intent source,
-            Enroller enroller,
-            Progress progress) {
+    LabBuilder(LabPaths paths, Manifests manifests, NodeConfig.Intent source, Progress progress) {
         this.paths = paths;
         this.manifests = manifests;
         this.topology = manifests.topology();
         this.source = source;
-        this.enroller = enroller;
 
         this.progress = progress;
     }
@@ -83,8 +76,7 @@ final class LabBuilder {
                             .formatted(fabric.authority()));
         }
         start(lab, untouched);
-        progress.print(
-                "nodes started: " + topology.nodes().stream().map(LabTopology.Node::name).toList());
+        progress.print("nodes started: " + topology.nodeNames());
         return lab;
     }
 
@@ -118,8 +110,8 @@ final class LabBuilder {
         var labFile = manifests.labFile();
         Manifests.copy(labFile, paths.labDocument());
         manifests.copyInto(paths.intent(), List.of(labFile));
-        var fabric = enroller.enrol(paths, topology);
-        var placed = new TreeSet<>(topology.nodes().stream().map(LabTopology.Node::name).toList());
+        var fabric = FolderEnroller.enrol(paths, topology);
+        var placed = new TreeSet<>(topology.nodeNames());
         if (!placed.equals(fabric.members().keySet())) {
             throw new LabException(
                     "the Lab document places nodes %s, the manifests declare %s; make them agree"

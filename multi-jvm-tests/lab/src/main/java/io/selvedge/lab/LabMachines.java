@@ -125,10 +125,7 @@ final class LabMachines {
                 lab.heal(cut);
             }
         }
-        var places = new ArrayList<>(List.of(paths.netns(name), paths.netns(name + "-probe")));
-        lab.topology().podsOf(name).forEach(pod -> places.add(paths.netns(pod.name())));
-        new LabNetwork(paths, lab.topology()).unplug(node);
-        LabNetwork.end(places);
+        lab.powerOff(node);
         var authority = lab.fabric().authority();
         new NodeEnrolment(
                         new AuthorityFolder(paths.authority(authority)),

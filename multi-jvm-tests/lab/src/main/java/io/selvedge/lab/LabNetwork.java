@@ -104,7 +104,7 @@ final class LabNetwork {
 
         routes(box, lines);
         // What crosses the bridge is the LAN's affair, not the router's filter.
-        Exec.run(box.command(List.of("sysctl", "-qw", "net.bridge.bridge-nf-call-iptables=0")), "");
+        box.run("sysctl", "-qw", "net.bridge.bridge-nf-call-iptables=0");
         if (site.nat()) {
             box.nft(
                     site.kind()

@@ -19,7 +19,6 @@ public final class LabSession {
     public static final String DEFAULT = "lab";
 
     private final LabPaths paths;
-    private final Enroller enroller;
 
     private final Progress progress;
     private Duration started = Duration.ZERO;
@@ -28,12 +27,11 @@ public final class LabSession {
 
     /** A session with the parts that production nodes need. */
     public static LabSession of(String lab, Progress progress) {
-        return new LabSession(new LabPaths(lab), new FolderEnroller(), progress);
+        return new LabSession(new LabPaths(lab), progress);
     }
 
-    LabSession(LabPaths paths, Enroller enroller, Progress progress) {
+    LabSession(LabPaths paths, Progress progress) {
         this.paths = paths;
-        this.enroller = enroller;
 
         this.progress = progress;
     }
@@ -73,7 +71,7 @@ public final class LabSession {
         LabBuilder.claim(paths);
         boolean done = false;
         try {
-            var builder = new LabBuilder(paths, read, source, enroller, progress);
+            var builder = new LabBuilder(paths, read, source, progress);
             var lab = builder.build(cuts, untouched);
             started = progress.elapsed();
             builder.pods(lab, patience);

@@ -15,32 +15,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state of a lab, taken at one moment: what each node says of itself, the cuts, and the
  * clear-text packets seen. A node that does not answer is down.
+ *
+ * @param pods the pods' addresses by name; empty for a pod that has no address yet
  */
-public final class LabStatus {
-    private final String lab;
-    private final Fabric fabric;
-    private final Map<String, @Nullable NodeAnswer> nodes;
-    private final SortedMap<String, String> pods;
-    private final SortedSet<Cut> cuts;
-    private final long clearTextPackets;
-
-    /**
-     * @param pods their addresses by name; empty ones of those that have none yet
-     */
-    LabStatus(
-            String lab,
-            Fabric fabric,
-            Map<String, @Nullable NodeAnswer> nodes,
-            SortedMap<String, String> pods,
-            SortedSet<Cut> cuts,
-            long clearTextPackets) {
-        this.lab = lab;
-        this.fabric = fabric;
-        this.nodes = nodes;
-        this.pods = pods;
-        this.cuts = cuts;
-        this.clearTextPackets = clearTextPackets;
-    }
+public record LabStatus(
+        String lab,
+        Fabric fabric,
+        Map<String, @Nullable NodeAnswer> nodes,
+        SortedMap<String, String> pods,
+        SortedSet<Cut> cuts,
+        long clearTextPackets) {
 
     static LabStatus of(Lab lab) {
         return new LabStatus(

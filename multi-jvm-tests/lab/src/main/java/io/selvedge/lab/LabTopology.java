@@ -87,6 +87,11 @@ public record LabTopology(List<Site> sites, List<Node> nodes, List<Pod> pods) {
         return pods.stream().anyMatch(pod -> pod.name().equals(name));
     }
 
+    /** Returns the names of all nodes, in the order of the Lab document. */
+    public List<String> nodeNames() {
+        return nodes.stream().map(Node::name).toList();
+    }
+
     public List<Node> nodesOf(String site) {
         return nodes.stream().filter(node -> node.site().equals(site)).toList();
     }

@@ -80,8 +80,22 @@ public record Netns(String name) {
         }
     }
 
-    String must(String... command) {
+    /** Runs a command in this namespace and returns its output. Throws unless it exits with 0. */
+    public String must(String... command) {
         return Exec.must(command(List.of(command)), "");
+    }
+
+    /** Runs a command in this namespace and returns its result, whatever the exit code is. */
+    public Exec.Result run(String... command) {
+        return Exec.run(command(List.of(command)), "");
+    }
+
+    /** Starts a command in this namespace, and replaces {@code log} with its output and errors. */
+    public Process start(Path log, String... command) throws IOException {
+        return new ProcessBuilder(command(List.of(command)))
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile())
+                .start();
     }
 
     /** Lines of ip(8), all in one go. */

@@ -114,7 +114,7 @@ public record NodeAnswer(
         map(document.get("operations"))
                 .forEach((driver, value) -> {
                     var one = map(value);
-                    long count = one.get("count") instanceof Number number ? number.longValue() : 0;
+                    long count = number(one, "count", 0);
                     operations.put(driver, new Operations(count, text(one, "lastCause")));
                 });
         var faults = new TreeMap<String, String>();

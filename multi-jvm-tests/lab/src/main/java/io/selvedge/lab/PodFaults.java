@@ -6,8 +6,6 @@ import io.selvedge.cli.support.ExitCode;
 import io.selvedge.disk.AtomicFile;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -81,10 +79,7 @@ public final class PodFaults {
                     ExitCode.USAGE,
                     "%s is no edge; 'selvedge lab kill %1$s' ends its JVM".formatted(node));
         }
-        var places = new ArrayList<>(List.of(paths.netns(node), paths.netns(node + "-probe")));
-        lab.topology().podsOf(node).forEach(pod -> places.add(paths.netns(pod.name())));
-        new LabNetwork(paths, lab.topology()).unplug(machine);
-        LabNetwork.end(places);
+        lab.powerOff(machine);
     }
 
     /**

@@ -42,16 +42,9 @@ options ndots:5
         }
     }
 
-    /** Waits for it; null when the time was over. */
-    private @Nullable Path awaitConflist(String node, Duration patience) {
-        Await.until(patience, () -> conflist(node) != null);
-        return conflist(node);
-    }
-
     /** Makes the pods of a node as soon as it has written its conflist. */
     void makeOn(String node, LabTopology topology, Duration patience) {
-        var conflist = awaitConflist(node, patience);
-        if (conflist == null) {
+        if (!Await.until(patience, () -> conflist(node) != null)) {
             throw new LabException(
                     "%s wrote no conflist in %d s; look at %s"
                             .formatted(node, patience.toSeconds(), paths.log(node)));
@@ -128,20 +121,9 @@ options ndots:5
 
     /** The address that CNI gave the pod, of IPv4 if it has one; empty before. */
     String address(String pod) {
-        var result =
-                Exec.run(
-                        List.of(
-                                "ip",
-                                "-n",
-                                paths.netns(pod).name(),
-                                "-j",
-                                "address",
-                                "show",
-                                "dev",
-                                "eth0",
-                                "scope",
-                                "global"),
-                        "");
+        var netns = paths.netns(pod).name();
+        var show = List.of("ip", "-n", netns, "-j", "address", "show", "dev", "eth0", "scope", "global");
+        var result = Exec.run(show, "");
         if (result.code() != 0) {
             return "";
         }

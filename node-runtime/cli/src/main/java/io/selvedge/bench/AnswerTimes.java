@@ -6,7 +6,6 @@ import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Exec;
-import io.selvedge.lab.Interruptible;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.LabSession;
 import io.selvedge.lab.Progress;
@@ -23,7 +22,6 @@ import java.util.stream.Stream;
  * @param manifests of the lab, the same for every build
  */
 record AnswerTimes(Path manifests, Progress progress) implements Benchmark {
-    private static final String LAB = "bench";
     private static final int TIMES = 15;
 
     /** Five JVMs that have just started keep two processors busy. */
@@ -66,16 +64,14 @@ record AnswerTimes(Path manifests, Progress progress) implements Benchmark {
     @Override
     public List<Measurement> measure(Checkout build) {
         try {
-            build.selvedge("lab", "--lab", LAB, "up", "-f", manifests.toString());
-            if (!Await.until(Duration.ofMinutes(2), () -> answers(build))) {
-                throw new LabException("the edges cannot be asked");
-            }
+            build.lab("up", "-f", manifests.toString());
+            Await.require(Duration.ofMinutes(2), "the edges cannot be asked", () -> answers(build));
             Await.pass(SETTLING);
             progress.print("the lab has converged, and is asked");
             var figures = new ArrayList<>(medians(build, QUESTIONS));
             var edge =
                     Long.toString(
-                            LabSession.of(LAB, progress)
+                            LabSession.of(Checkout.LAB, progress)
                                     .open()
                                     .process("edge2")
                                     .pid()
@@ -89,7 +85,7 @@ record AnswerTimes(Path manifests, Progress progress) implements Benchmark {
             }
             return figures;
         } finally {
-            Interruptible.tidy(() -> build.selvedge("lab", "--lab", LAB, "down"));
+            build.removeLab();
         }
     }
 
@@ -125,7 +121,7 @@ record AnswerTimes(Path manifests, Progress progress) implements Benchmark {
     private static void ask(Checkout build, Typed question) {
         var words = new ArrayList<>(List.of(build.file("selvedge").toString()));
         words.addAll(List.of(question.line().split(" ")));
-        words.addAll(List.of("--config", LabSession.authorityConfig(LAB).toString()));
+        words.addAll(List.of("--config", LabSession.authorityConfig(Checkout.LAB).toString()));
         var result = Exec.run(words, "");
         if (result.code() != question.code().code()) {
             throw new LabException(

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * A source tree of Selvedge, run by its own launcher, which builds it when it has to: the one of
@@ -17,6 +18,9 @@ import java.util.List;
  */
 public final class Checkout implements AutoCloseable {
     private static final int LAST_WORDS = 20;
+
+    /** The name of the lab that all benchmarks use. */
+    static final String LAB = "bench";
 
     private final String name;
     private final Path folder;
@@ -90,6 +94,17 @@ public final class Checkout implements AutoCloseable {
                                 name,
                                 result.code(),
                                 String.join("\n", last)));
+    }
+
+    /** Runs a {@code selvedge lab} subcommand on the benchmark lab and returns its output. */
+    String lab(String... arguments) {
+        var command = Stream.concat(Stream.of("lab", "--lab", LAB), Stream.of(arguments));
+        return selvedge(command.toArray(String[]::new));
+    }
+
+    /** Removes the benchmark lab, even if the current thread has been interrupted. */
+    void removeLab() {
+        Interruptible.tidy(() -> lab("down"));
     }
 
     /** Builds the tree and its class archives, so that no measurement includes that work. */

@@ -5,7 +5,7 @@ package io.selvedge.bench;
 import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Exec;
-import io.selvedge.lab.Interruptible;
+import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.Progress;
 import java.io.IOException;
@@ -13,7 +13,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -27,7 +26,6 @@ import java.util.TreeMap;
  * @param busy processes that take what processor time they get, meanwhile
  */
 record Convergence(int edges, int busy, Progress progress) implements Benchmark {
-    private static final String NAME = "bench";
     private static final Duration PATIENCE = Duration.ofMinutes(15);
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
@@ -39,7 +37,7 @@ record Convergence(int edges, int busy, Progress progress) implements Benchmark 
                 CommunityOnALan.write(edges, manifests);
                 return List.of(besideLoops(build, manifests));
             } finally {
-                remove(manifests);
+                Lab.delete(manifests);
             }
         } catch (IOException full) {
             throw new LabException("cannot write the manifests: " + full, full);
@@ -51,7 +49,7 @@ record Convergence(int edges, int busy, Progress progress) implements Benchmark 
             return time(build, manifests);
         } finally {
 
-            Interruptible.tidy(() -> build.selvedge("lab", "--lab", NAME, "down"));
+            build.removeLab();
         }
     }
 
@@ -60,8 +58,7 @@ record Convergence(int edges, int busy, Progress progress) implements Benchmark 
                 Thread.ofVirtual()
                         .start(() -> {
                             try {
-                                build.selvedge(
-                                        "lab", "--lab", NAME, "up", "-f", manifests.toString());
+                                build.lab("up", "-f", manifests.toString());
                             } catch (LabException impatient) {
                                 // The lab stands all the same; what counts is whether pods answer.
                             }
@@ -137,7 +134,7 @@ record Convergence(int edges, int busy, Progress progress) implements Benchmark 
     }
 
     private static String netns(String name) {
-        return "selv-" + NAME + "-" + name;
+        return "selv-" + Checkout.LAB + "-" + name;
     }
 
     private static double since(long start) {
@@ -146,13 +143,5 @@ record Convergence(int edges, int busy, Progress progress) implements Benchmark 
 
     private static String run(String... command) {
         return Exec.run(List.of(command), "").out();
-    }
-
-    private static void remove(Path folder) throws IOException {
-        try (var files = Files.walk(folder)) {
-            for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
-            }
-        }
     }
 }

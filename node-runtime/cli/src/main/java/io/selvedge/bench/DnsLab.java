@@ -11,7 +11,6 @@ import io.selvedge.dns.message.Question;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.CoreDns;
 import io.selvedge.lab.Dig;
-import io.selvedge.lab.Interruptible;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.Progress;
@@ -60,7 +59,7 @@ record DnsLab(Progress progress) implements Benchmark {
         } catch (IOException | KubernetesPrograms.Unavailable failed) {
             throw new LabException("cannot measure names: " + failed.getMessage(), failed);
         } finally {
-            Interruptible.tidy(() -> build.selvedge("lab", "--lab", ServiceLab.NAME, "down"));
+            build.removeLab();
         }
     }
 
@@ -213,20 +212,13 @@ record DnsLab(Progress progress) implements Benchmark {
     }
 
     private static DnsPerf rival(Lab lab, Path names, String server, int port, Process process) {
-        if (!Await.until(
+        var netns = lab.netns(EDGE);
+        Await.require(
                 PATIENCE,
-                () ->
-                        !Dig.from(lab.netns(EDGE), "@169.254.25.10", "-p", "" + port, name(0))
-                                .answers()
-                                .isEmpty())) {
-            throw new LabException(server + " does not answer");
-        }
-        return new DnsPerf(
-                lab.netns(EDGE),
-                names,
-                server,
-                new InetSocketAddress(OURS.getAddress(), port),
-                new ProcessFiles(Path.of("/proc/" + process.pid())));
+                server + " does not answer",
+                () -> !Dig.from(netns, "@169.254.25.10", "-p", "" + port, name(0)).answers().isEmpty());
+        var address = new InetSocketAddress(OURS.getAddress(), port);
+        return new DnsPerf(netns, names, server, address, ProcessFiles.of(process.pid()));
     }
 
     private static Process knot(Lab lab) throws IOException {
@@ -282,10 +274,8 @@ server:
     /** It ends with the lab, as all does that runs in its networks. */
     private static Process run(Lab lab, String program, String settings) throws IOException {
         var file = Files.writeString(lab.files().resolve(program + ".conf"), settings);
-        return new ProcessBuilder(lab.netns(EDGE).command(List.of(program, "-c", file.toString())))
-                .redirectErrorStream(true)
-                .redirectOutput(lab.files().resolve(program + ".log").toFile())
-                .start();
+        var log = lab.files().resolve(program + ".log");
+        return lab.netns(EDGE).start(log, program, "-c", file.toString());
     }
 
     private static Path write(Lab lab, String file, IntFunction<String> line) throws IOException {

@@ -5,13 +5,11 @@ package io.selvedge.bench;
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.lab.Await;
-import io.selvedge.lab.Interruptible;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.Progress;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +22,6 @@ import org.jspecify.annotations.Nullable;
  * @param manifests of the lab, the same for every build
  */
 record EdgeFootprint(Path manifests, Progress progress) implements Benchmark {
-    private static final String NAME = "bench";
     private static final Duration SETTLING = Duration.ofMinutes(1);
 
     /** All that a node does at rest it does within this time, but for measuring MTUs. */
@@ -33,14 +30,14 @@ record EdgeFootprint(Path manifests, Progress progress) implements Benchmark {
     @Override
     public List<Measurement> measure(Checkout build) {
         try {
-            lab(build, "up", "-f", manifests.toString());
-            var edge = edge(lab(build, "status", "-o", "json"));
-            var network = lab(build, "exec", edge, "--", "readlink", "/proc/self/ns/net").strip();
+            build.lab("up", "-f", manifests.toString());
+            var edge = edge(build.lab("status", "-o", "json"));
+            var network = build.lab("exec", edge, "--", "readlink", "/proc/self/ns/net").strip();
             progress.print("the lab has converged; " + edge + " is watched for two minutes");
             Await.pass(SETTLING);
             return figures(new NetworkProcesses(network));
         } finally {
-            Interruptible.tidy(() -> lab(build, "down"));
+            build.removeLab();
         }
     }
 
@@ -69,12 +66,6 @@ record EdgeFootprint(Path manifests, Progress progress) implements Benchmark {
 
     private static Measurement figure(String name, String words, Unit unit, Number value) {
         return new Measurement(name, words, unit, value.doubleValue());
-    }
-
-    private static String lab(Checkout build, String... arguments) {
-        var command = new ArrayList<>(List.of("lab", "--lab", NAME));
-        command.addAll(List.of(arguments));
-        return build.selvedge(command.toArray(String[]::new));
     }
 
     /** Of the nodes that are edges, the one with the most tunnels. */

@@ -5,7 +5,6 @@ package io.selvedge.bench;
 import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Exec;
-import io.selvedge.lab.Interruptible;
 import io.selvedge.lab.LabException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,8 +18,7 @@ import java.util.stream.Stream;
  * of others ask its pod.
  */
 record EdgeReboot(Path manifests, int busy) implements Benchmark {
-    private static final String NAME = "bench";
-    private static final String NETNS = "selv-" + NAME + "-";
+    private static final String NETNS = "selv-" + Checkout.LAB + "-";
     private static final String EDGE = "edge2";
     private static final String POD = "10.244.2.2";
     private static final Duration SETTLING = Duration.ofSeconds(20);
@@ -41,9 +39,9 @@ record EdgeReboot(Path manifests, int busy) implements Benchmark {
     @Override
     public List<Measurement> measure(Checkout build) {
         try {
-            build.selvedge("lab", "--lab", NAME, "up", "-f", manifests.toString());
+            build.lab("up", "-f", manifests.toString());
             Await.pass(SETTLING);
-            build.selvedge("lab", "--lab", NAME, "kill", EDGE);
+            build.lab("kill", EDGE);
             Exec.must(List.of("ip", "netns", "pids", NETNS + EDGE), "")
                     .lines()
                     .flatMap(pid -> ProcessHandle.of(Long.parseLong(pid)).stream())
@@ -52,7 +50,7 @@ record EdgeReboot(Path manifests, int busy) implements Benchmark {
             Await.pass(OFF);
             return boot(build);
         } finally {
-            Interruptible.tidy(() -> build.selvedge("lab", "--lab", NAME, "down"));
+            build.removeLab();
         }
     }
 
@@ -66,7 +64,7 @@ record EdgeReboot(Path manifests, int busy) implements Benchmark {
                                     CompletableFuture.supplyAsync(
                                             () -> answered(from, start.join()), threads))
                             .toList();
-            build.selvedge("lab", "--lab", NAME, "start", EDGE);
+            build.lab("start", EDGE);
             return asking.stream().map(CompletableFuture::join).toList();
         }
     }
@@ -74,9 +72,7 @@ record EdgeReboot(Path manifests, int busy) implements Benchmark {
     /** When the node is started: the lab's own command takes half as long again. */
     private static long firstProcess() {
         var pids = List.of("ip", "netns", "pids", NETNS + EDGE);
-        if (!Await.until(SETTLING, () -> !Exec.must(pids, "").isBlank())) {
-            throw new LabException(EDGE + " does not start");
-        }
+        Await.require(SETTLING, EDGE + " does not start", () -> !Exec.must(pids, "").isBlank());
         return System.nanoTime();
     }
 

@@ -5,7 +5,6 @@ package io.selvedge.bench;
 import io.selvedge.authority.RecordKeyFile;
 import io.selvedge.driver.nft.service.NftServiceTable;
 import io.selvedge.lab.Await;
-import io.selvedge.lab.Exec;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
 import io.selvedge.model.Scope;
@@ -91,7 +90,7 @@ final class EdgeUnderTest implements AutoCloseable {
 
     EdgeUnderTest stop() {
         lab.process(EDGE).kill();
-        Exec.must(nft("delete table " + NftServiceTable.TABLE), "");
+        lab.netns(EDGE).must("nft", "delete table " + NftServiceTable.TABLE);
         return this;
     }
 
@@ -134,8 +133,9 @@ final class EdgeUnderTest implements AutoCloseable {
 
     /** Seconds from the deletion of its table until that is whole again. */
     double reload() {
-        var request = nft("delete table " + NftServiceTable.TABLE);
-        double seconds = commits.untilServing(() -> Exec.must(request, ""));
+        var netns = lab.netns(EDGE);
+        var request = "delete table " + NftServiceTable.TABLE;
+        double seconds = commits.untilServing(() -> netns.must("nft", request));
         awaitRest();
         return seconds;
     }
@@ -176,7 +176,7 @@ final class EdgeUnderTest implements AutoCloseable {
 
     /** Fails unless the kernel has all endpoints, and the last change. */
     void confirm() {
-        var held = Exec.must(nft("list map " + NftServiceTable.TABLE + " to_tcp4"), "");
+        var held = lab.netns(EDGE).must("nft", "list map " + NftServiceTable.TABLE + " to_tcp4");
         if (held.split(" \\. 8080", -1).length <= known * SyntheticServices.PODS
                 || !Pattern.compile(
                                 SyntheticServices.clusterIp(changed)
@@ -197,14 +197,8 @@ final class EdgeUnderTest implements AutoCloseable {
                 spec);
     }
 
-    private List<String> nft(String command) {
-        return lab.netns(EDGE).command(List.of("nft", command));
-    }
-
     private static void await(BooleanSupplier condition) {
-        if (!Await.until(PATIENCE, condition)) {
-            throw new LabException(EDGE + " does not come to rest");
-        }
+        Await.require(PATIENCE, EDGE + " does not come to rest", condition);
     }
 
     @Override

@@ -4,9 +4,7 @@ package io.selvedge.bench;
 
 import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.lab.Await;
-import io.selvedge.lab.Interruptible;
 import io.selvedge.lab.Lab;
-import io.selvedge.lab.LabException;
 import io.selvedge.lab.LabSession;
 import io.selvedge.lab.NodeAnswer;
 import io.selvedge.lab.Outage;
@@ -27,7 +25,6 @@ import java.util.stream.Stream;
  * reached by the relay alone.
  */
 record Failovers(Path manifests, int times, Progress progress) implements Benchmark {
-    private static final String NAME = "bench";
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final long PROMISED_MILLIS = 1_500;
 
@@ -37,10 +34,10 @@ record Failovers(Path manifests, int times, Progress progress) implements Benchm
     @Override
     public List<Measurement> measure(Checkout build) {
         try {
-            build.selvedge("lab", "--lab", NAME, "up", "-f", manifests.toString());
-            return measure(LabSession.of(NAME, progress).open());
+            build.lab("up", "-f", manifests.toString());
+            return measure(LabSession.of(Checkout.LAB, progress).open());
         } finally {
-            Interruptible.tidy(() -> build.selvedge("lab", "--lab", NAME, "down"));
+            build.removeLab();
         }
     }
 
@@ -124,8 +121,7 @@ record Failovers(Path manifests, int times, Progress progress) implements Benchm
     }
 
     private static void await(String what, BooleanSupplier holds) {
-        if (!Await.until(PATIENCE, holds)) {
-            throw new LabException("not so after %d s: %s".formatted(PATIENCE.toSeconds(), what));
-        }
+        Await.require(
+                PATIENCE, "not so after %d s: %s".formatted(PATIENCE.toSeconds(), what), holds);
     }
 }

@@ -5,7 +5,6 @@ package io.selvedge.bench;
 import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.lab.Await;
-import io.selvedge.lab.Interruptible;
 import io.selvedge.lab.Jvm;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
@@ -42,7 +41,6 @@ record FloodedConnector(
         boolean minute,
         Progress progress)
         implements Benchmark {
-    private static final String NAME = "bench";
 
     private static final Duration SETTLING = Duration.ofSeconds(20);
     private static final Duration WATCHED = Duration.ofSeconds(10);
@@ -51,12 +49,12 @@ record FloodedConnector(
     @Override
     public List<Measurement> measure(Checkout build) {
         try {
-            build.selvedge("lab", "--lab", NAME, "up", "-f", manifests.toString());
-            return measure(LabSession.of(NAME, progress).open());
+            build.lab("up", "-f", manifests.toString());
+            return measure(LabSession.of(Checkout.LAB, progress).open());
         } catch (IOException failed) {
             throw new LabException("cannot flood: " + failed, failed);
         } finally {
-            Interruptible.tidy(() -> build.selvedge("lab", "--lab", NAME, "down"));
+            build.removeLab();
         }
     }
 

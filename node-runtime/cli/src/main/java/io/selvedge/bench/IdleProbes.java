@@ -5,8 +5,6 @@ package io.selvedge.bench;
 import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Cut;
-import io.selvedge.lab.Exec;
-import io.selvedge.lab.Interruptible;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.LabSession;
@@ -25,7 +23,6 @@ import java.util.stream.Stream;
  * again, while no pod talks.
  */
 record IdleProbes(Path manifests, int times, Progress progress) implements Benchmark {
-    private static final String NAME = "bench";
     private static final String EDGE = "edge4";
     private static final List<String> PEERS = List.of("edge1", "edge2", "edge3");
     private static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -42,11 +39,11 @@ record IdleProbes(Path manifests, int times, Progress progress) implements Bench
     @Override
     public List<Measurement> measure(Checkout build) {
         try {
-            build.selvedge("lab", "--lab", NAME, "up", "-f", manifests.toString());
-            var lab = LabSession.of(NAME, progress).open();
+            build.lab("up", "-f", manifests.toString());
+            var lab = LabSession.of(Checkout.LAB, progress).open();
             return Stream.concat(bytes(lab).stream(), noticing(lab).stream()).toList();
         } finally {
-            Interruptible.tidy(() -> build.selvedge("lab", "--lab", NAME, "down"));
+            build.removeLab();
         }
     }
 
@@ -110,12 +107,8 @@ record IdleProbes(Path manifests, int times, Progress progress) implements Bench
 
     private static List<Measurement> rates(
             Lab lab, String counter, int peers, String name, String words) {
-        var list = List.of("nft", "list", "counter", "inet", "selvedge-bench", counter);
-        var counted =
-                COUNTED.matcher(Exec.must(lab.netns(EDGE).command(list), ""))
-                        .results()
-                        .findFirst()
-                        .orElseThrow();
+        var listed = lab.netns(EDGE).must("nft", "list", "counter", "inet", "selvedge-bench", counter);
+        var counted = COUNTED.matcher(listed).results().findFirst().orElseThrow();
         double packets = Double.parseDouble(counted.group(1)) / peers / WATCHED.toSeconds();
         double bytes = Double.parseDouble(counted.group(2)) / peers / WATCHED.toSeconds();
         return List.of(

@@ -33,7 +33,7 @@ record IptablesBaseline(Netns netns) {
                                 "    one change",
                                 ServiceLab.median(
                                         IntStream.rangeClosed(1, 3).mapToDouble(this::change))));
-        Exec.must(netns.command(List.of("nft", "flush ruleset")), "");
+        netns.must("nft", "flush ruleset");
         return figures;
     }
 

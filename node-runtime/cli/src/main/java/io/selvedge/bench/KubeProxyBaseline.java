@@ -12,7 +12,6 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -68,18 +67,12 @@ conntrack: { maxPerCore: 0, min: 0, tcpEstablishedTimeout: 0s, tcpCloseWaitTimeo
 """
                                 .formatted(lab.kubeconfig()));
         long start = System.nanoTime();
-        process =
-                new ProcessBuilder(
-                                netns.command(
-                                        List.of(programs.path("kube-proxy"), "--config=" + config)))
-                        .redirectErrorStream(true)
-                        .redirectOutput(folder.resolve("proxy.log").toFile())
-                        .start();
+        var log = folder.resolve("proxy.log");
+        process = netns.start(log, programs.path("kube-proxy"), "--config=" + config);
         var started = process;
         if (!Await.until(PATIENCE, () -> !started.isAlive() || fullSync() > 0)
                 || !started.isAlive()) {
-            throw new LabException(
-                    "kube-proxy loads nothing:\n" + Files.readString(folder.resolve("proxy.log")));
+            throw new LabException("kube-proxy loads nothing:\n" + Files.readString(log));
         }
         var figures =
                 List.of(
@@ -147,9 +140,7 @@ conntrack: { maxPerCore: 0, min: 0, tcpEstablishedTimeout: 0s, tcpCloseWaitTimeo
     }
 
     double rss() {
-        return (double)
-                new ProcessFiles(Path.of("/proc/" + Objects.requireNonNull(process).pid()))
-                        .bytes("VmRSS");
+        return (double) ProcessFiles.of(Objects.requireNonNull(process).pid()).bytes("VmRSS");
     }
 
     void stop() {
@@ -157,7 +148,7 @@ conntrack: { maxPerCore: 0, min: 0, tcpEstablishedTimeout: 0s, tcpCloseWaitTimeo
             process.destroyForcibly().onExit().join();
             process = null;
         }
-        Exec.must(netns.command(List.of("nft", "flush ruleset")), "");
+        netns.must("nft", "flush ruleset");
     }
 
     @Override

@@ -2,11 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.authority.RegistrationsFolder;
 import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.lab.Await;
-import io.selvedge.lab.Exec;
-import io.selvedge.lab.Interruptible;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.LabSession;
@@ -38,7 +35,6 @@ import org.jspecify.annotations.Nullable;
  */
 record LargeCluster(Path manifests, SyntheticNodes crowd, boolean besideEdges, Progress progress)
         implements Benchmark {
-    private static final String NAME = "bench";
     private static final String CLOUD = "cloud1";
     private static final List<String> EDGES = List.of("edge1", "edge2", "edge3", "edge4");
     private static final Duration PATIENCE = Duration.ofMinutes(5);
@@ -63,9 +59,9 @@ record LargeCluster(Path manifests, SyntheticNodes crowd, boolean besideEdges, P
 
     private List<Measurement> measure(Checkout build, String source, String... options) {
         try {
-            var up = Stream.of("lab", "--lab", NAME, "up", "-f", manifests.toString());
-            build.selvedge(Stream.concat(up, Stream.of(options)).toArray(String[]::new));
-            var lab = LabSession.of(NAME, progress).open();
+            var up = Stream.of("up", "-f", manifests.toString());
+            build.lab(Stream.concat(up, Stream.of(options)).toArray(String[]::new));
+            var lab = LabSession.of(Checkout.LAB, progress).open();
             var figures = new ArrayList<Measurement>();
             figures.add(
                     new Measurement(
@@ -98,22 +94,20 @@ record LargeCluster(Path manifests, SyntheticNodes crowd, boolean besideEdges, P
         } catch (IOException failed) {
             throw new LabException("cannot add to the lab: " + failed, failed);
         } finally {
-            Interruptible.tidy(() -> build.selvedge("lab", "--lab", NAME, "down"));
+            build.removeLab();
         }
     }
 
     private double start(Checkout build, Lab lab) throws IOException {
         long all = records(CLOUD) + crowd.records();
         var resting = besideEdges ? List.<String>of() : EDGES;
-        build.selvedge("lab", "--lab", NAME, "kill", CLOUD);
-        resting.forEach(edge -> build.selvedge("lab", "--lab", NAME, "kill", edge));
-        var config = LabSession.authorityConfig(NAME);
-
-        crowd.register(new RegistrationsFolder(config.resolveSibling("authority/registrations")));
+        build.lab("kill", CLOUD);
+        resting.forEach(edge -> build.lab("kill", edge));
+        crowd.register();
         if (lab.hasKubernetes()) {
             var folder = Files.createDirectory(lab.files().resolve("crowd"));
             crowd.write(folder);
-            kubectl(lab, "create", "--validate=false", "-f", folder.toString());
+            lab.runKubectl("create", "--validate=false", "-f", folder.toString());
         } else {
             crowd.write(lab.intentFolder());
         }
@@ -122,14 +116,14 @@ record LargeCluster(Path manifests, SyntheticNodes crowd, boolean besideEdges, P
                         .formatted(crowd.size()));
         double seconds =
                 seconds(
-                        () -> build.selvedge("lab", "--lab", NAME, "start", CLOUD),
+                        () -> build.lab("start", CLOUD),
                         () -> {
                             Await.pass(
                                     Duration.ofSeconds(1)); // Asking costs it a look at its filter.
                             return records(CLOUD) >= all;
                         });
         progress.print("all is signed after %.0f s".formatted(seconds));
-        resting.forEach(edge -> build.selvedge("lab", "--lab", NAME, "start", edge));
+        resting.forEach(edge -> build.lab("start", edge));
         if (!Await.until(
                 PATIENCE, () -> EDGES.stream().allMatch(edge -> records(edge) > crowd.size()))) {
             throw new LabException("the edges lack Services after " + PATIENCE);
@@ -140,7 +134,7 @@ record LargeCluster(Path manifests, SyntheticNodes crowd, boolean besideEdges, P
     private static long records(String node) {
         try {
             var said =
-                    new LineClient(LabSession.socket(NAME, node).orElseThrow(), PATIENCE)
+                    new LineClient(LabSession.socket(Checkout.LAB, node).orElseThrow(), PATIENCE)
                             .ask("metrics");
             var found = RECORDS.matcher(new String(said, StandardCharsets.UTF_8));
             return found.find() ? Long.parseLong(found.group(1)) : 0;
@@ -152,15 +146,9 @@ record LargeCluster(Path manifests, SyntheticNodes crowd, boolean besideEdges, P
     private static double changeNode(Lab lab, int number) {
         Supplier<@Nullable Object> held = () -> lab.answer("edge1").document().get("digests");
         var before = held.get();
+        var zone = "topology.kubernetes.io/zone=z" + number;
         return seconds(
-                () ->
-                        kubectl(
-                                lab,
-                                "label",
-                                "--overwrite",
-                                "node",
-                                "edge1",
-                                "topology.kubernetes.io/zone=z" + number),
+                () -> lab.runKubectl("label", "--overwrite", "node", "edge1", zone),
                 () -> !Objects.equals(before, held.get()));
     }
 
@@ -182,18 +170,8 @@ record LargeCluster(Path manifests, SyntheticNodes crowd, boolean besideEdges, P
     }
 
     private static void setMembers(Lab lab, String members) {
-        kubectl(
-                lab,
-                "patch",
-                "community",
-                "line-1",
-                "--type=merge",
-                "-p",
-                "spec: { members: [%s] }".formatted(members));
-    }
-
-    private static void kubectl(Lab lab, String... arguments) {
-        Exec.must(lab.kubectl(List.of(arguments)), "");
+        var patch = "spec: { members: [%s] }".formatted(members);
+        lab.runKubectl("patch", "community", "line-1", "--type=merge", "-p", patch);
     }
 
     private List<Measurement> spread(
@@ -212,9 +190,7 @@ record LargeCluster(Path manifests, SyntheticNodes crowd, boolean besideEdges, P
     private static double seconds(Runnable cause, BooleanSupplier effect) {
         long start = System.nanoTime();
         cause.run();
-        if (!Await.until(PATIENCE, effect)) {
-            throw new LabException("a change had no effect within " + PATIENCE);
-        }
+        Await.require(PATIENCE, "a change had no effect within " + PATIENCE, effect);
         return (System.nanoTime() - start) / 1e9;
     }
 }

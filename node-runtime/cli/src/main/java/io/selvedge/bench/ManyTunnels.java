@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.authority.RegistrationsFolder;
 import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.ipsec.Charon;
@@ -10,7 +9,6 @@ import io.selvedge.driver.ipsec.CharonSettings;
 import io.selvedge.driver.ipsec.Esp;
 import io.selvedge.driver.ipsec.OwnIkeKey;
 import io.selvedge.lab.Await;
-import io.selvedge.lab.Interruptible;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.LabSession;
@@ -41,7 +39,6 @@ import java.util.stream.Stream;
  */
 record ManyTunnels(Path manifests, SyntheticNodes crowd, boolean workers, Progress progress)
         implements Benchmark {
-    private static final String NAME = "bench";
     private static final String CONNECTOR = "cloud2";
     private static final IpAddress CONNECTORS = IpAddress.parse("10.99.2.2");
 
@@ -52,12 +49,12 @@ record ManyTunnels(Path manifests, SyntheticNodes crowd, boolean workers, Progre
     @Override
     public List<Measurement> measure(Checkout build) {
         try {
-            build.selvedge("lab", "--lab", NAME, "up", "-f", manifests.toString());
-            return measure(LabSession.of(NAME, progress).open());
+            build.lab("up", "-f", manifests.toString());
+            return measure(LabSession.of(Checkout.LAB, progress).open());
         } catch (IOException failed) {
             throw new LabException("the crowd cannot be played: " + failed, failed);
         } finally {
-            Interruptible.tidy(() -> build.selvedge("lab", "--lab", NAME, "down"));
+            build.removeLab();
         }
     }
 
@@ -68,12 +65,7 @@ record ManyTunnels(Path manifests, SyntheticNodes crowd, boolean workers, Progre
         }
         long empty = lab.process(CONNECTOR).residentMiB();
         var keys =
-                crowd
-                        .register(
-                                new RegistrationsFolder(
-                                        LabSession.authorityConfig(NAME)
-                                                .resolveSibling("authority/registrations")))
-                        .stream()
+                crowd.register().stream()
                         .map(each ->
                                 new OwnIkeKey(
                                         each.ikeKey(), Bytes.of(each.privateKey().getEncoded())))
@@ -92,7 +84,7 @@ record ManyTunnels(Path manifests, SyntheticNodes crowd, boolean workers, Progre
             for (var site : sites) {
                 site.begin();
             }
-            var jvm = process(lab.process(CONNECTOR).pid().orElseThrow());
+            var jvm = ProcessFiles.of(lab.process(CONNECTOR).pid().orElseThrow());
             var former = daemons(data);
             former.forEach(ProcessHandle::destroyForcibly);
             former.forEach(each ->
@@ -116,7 +108,7 @@ record ManyTunnels(Path manifests, SyntheticNodes crowd, boolean workers, Progre
                             Unit.SECONDS,
                             daemons(data).stream()
                                             .mapToLong(
-                                                    each -> process(each.pid()).time().toMillis())
+                                                    each -> ProcessFiles.of(each.pid()).time().toMillis())
                                             .sum()
                                     / 1e3),
                     new Measurement(
@@ -222,9 +214,5 @@ record ManyTunnels(Path manifests, SyntheticNodes crowd, boolean workers, Progre
         return CharonSettings.all(data, EmulatedSite.CHARON).stream()
                 .flatMap(each -> Stream.ofNullable(new Charon(each, Esp.AUTO).process()))
                 .toList();
-    }
-
-    private static ProcessFiles process(long id) {
-        return new ProcessFiles(Path.of("/proc/" + id));
     }
 }

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.lab.Exec;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.Netns;
 import java.io.IOException;
@@ -21,8 +20,7 @@ record NetworkProcesses(String network) {
     private static final Path PROC = Path.of("/proc");
 
     static NetworkProcesses of(Netns netns) {
-        return new NetworkProcesses(
-                Exec.must(netns.command(List.of("readlink", "/proc/self/ns/net")), "").strip());
+        return new NetworkProcesses(netns.must("readlink", "/proc/self/ns/net").strip());
     }
 
     List<ProcessFiles> all() {

@@ -25,6 +25,11 @@ record ProcessFiles(Path folder) {
         return Long.parseLong(String.valueOf(folder.getFileName()));
     }
 
+    /** Returns the {@code /proc} files of the process with this ID. */
+    static ProcessFiles of(long pid) {
+        return new ProcessFiles(Path.of("/proc/" + pid));
+    }
+
     /** Where a link leads; nowhere when the process has ended. */
     String link(String name) {
         try {

@@ -6,7 +6,6 @@ import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Cut;
 import io.selvedge.lab.Exec;
-import io.selvedge.lab.Interruptible;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.LabSession;
@@ -33,7 +32,6 @@ import java.util.stream.Stream;
  * more and more services, and takes turns with its rivals, each in a network of its own.
  */
 record ServiceLab(Progress progress) implements Benchmark {
-    static final String NAME = "bench";
     private static final int PODS = 20;
     private static final List<Integer> SIZES = List.of(100, 1_000, 10_000, 30_000);
     private static final List<Integer> CONTESTED = List.of(1_000, 10_000);
@@ -82,7 +80,7 @@ record ServiceLab(Progress progress) implements Benchmark {
         } catch (IOException | KubernetesPrograms.Unavailable failed) {
             throw new LabException("cannot measure services: " + failed.getMessage(), failed);
         } finally {
-            Interruptible.tidy(() -> build.selvedge("lab", "--lab", NAME, "down"));
+            build.removeLab();
         }
     }
 
@@ -107,16 +105,8 @@ record ServiceLab(Progress progress) implements Benchmark {
             var texts = new String(own.readAllBytes(), StandardCharsets.UTF_8).split("---\n", 2);
             Files.writeString(labFile, texts[0].formatted(pods.collect(Collectors.joining(", "))));
             Files.writeString(file, texts[1]);
-            build.selvedge(
-                    "lab",
-                    "--lab",
-                    NAME,
-                    "up",
-                    "--kubernetes",
-                    "--no-operator",
-                    "-f",
-                    String.valueOf(file.getParent()));
-            return LabSession.of(NAME, progress).open();
+            build.lab("up", "--kubernetes", "--no-operator", "-f", String.valueOf(file.getParent()));
+            return LabSession.of(Checkout.LAB, progress).open();
         } finally {
             Files.deleteIfExists(file);
             Files.deleteIfExists(labFile);

@@ -5,6 +5,7 @@ package io.selvedge.bench;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.authority.RegisteredNode;
 import io.selvedge.authority.RegistrationsFolder;
+import io.selvedge.lab.LabSession;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.pki.RecordKeys;
 import java.io.IOException;
@@ -88,7 +89,7 @@ record SyntheticNodes(int size) {
                                         i,
                                         i / TOGETHER,
                                         address(i, 0),
-                                        "10.96.%d.%d".formatted(1 + i / 250, 1 + i % 250)));
+                                        SyntheticServices.clusterIp(i)));
         for (int pod = 0; pod < TOGETHER; pod++) {
             int node = (i + pod) % size;
             text.append(
@@ -103,7 +104,9 @@ record SyntheticNodes(int size) {
     }
 
     /** Gives their IKE keys. */
-    List<IkeKeys> register(RegistrationsFolder registrations) throws IOException {
+    List<IkeKeys> register() throws IOException {
+        var config = LabSession.authorityConfig(Checkout.LAB);
+        var registrations = new RegistrationsFolder(config.resolveSibling("authority/registrations"));
         var random = new SecureRandom();
         var all = Stream.generate(() -> IkeKeys.generate(random)).limit(size).toList();
         for (int i = 0; i < size; i++) {

@@ -6,7 +6,6 @@ import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Exec;
-import io.selvedge.lab.Interruptible;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.LabSession;
@@ -24,7 +23,6 @@ import java.util.Map;
  * but the tunnel: its processes stopped, and no rule of nftables, so that no connection is tracked.
  */
 record Throughput(Path manifests, Progress progress) implements Benchmark {
-    private static final String NAME = "bench";
     private static final List<String> ENDS = List.of("edge4", "cloud1");
     private static final Duration SETTLING = Duration.ofSeconds(45);
     private static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -38,18 +36,18 @@ record Throughput(Path manifests, Progress progress) implements Benchmark {
     @Override
     public List<Measurement> measure(Checkout build) {
         try {
-            build.selvedge("lab", "--lab", NAME, "up", "-f", manifests.toString());
-            return measure(LabSession.of(NAME, progress).open());
+            build.lab("up", "-f", manifests.toString());
+            return measure(LabSession.of(Checkout.LAB, progress).open());
         } catch (IOException failed) {
             throw new LabException("nothing was measured: " + failed, failed);
         } finally {
-            Interruptible.tidy(() -> build.selvedge("lab", "--lab", NAME, "down"));
+            build.removeLab();
         }
     }
 
     private List<Measurement> measure(Lab lab) throws IOException {
 
-        Exec.must(lab.netns("cloud1-a").command(List.of("iperf3", "--server", "--daemon")), "");
+        lab.netns("cloud1-a").must("iperf3", "--server", "--daemon");
         Await.pass(SETTLING);
         var turns = new ArrayList<List<Measurement>>();
         for (int turn = 0; turn < TURNS; turn++) {
@@ -81,33 +79,24 @@ record Throughput(Path manifests, Progress progress) implements Benchmark {
                                     Unit.SECONDS,
                                     ours.cost())));
         }
-        return new Series(NAME, turns).medians();
+        return new Series(Checkout.LAB, turns).medians();
     }
 
     private static Run bare(Lab lab) throws IOException {
         signal(lab, "-STOP");
         for (var end : ENDS) {
-            Exec.must(lab.netns(end).command(List.of("nft", "flush ruleset")), "");
+            lab.netns(end).must("nft", "flush ruleset");
             Exec.must(
                     List.of("chrt", "--all-tasks", "--other", "--pid", "0", daemon(lab, end)), "");
         }
         var run = run(lab);
         signal(lab, "-CONT");
-        if (!Await.until(
+        Await.require(
                 PATIENCE,
-                () ->
-                        ENDS.stream()
-                                .allMatch(end ->
-                                        Exec.must(
-                                                        lab.netns(end)
-                                                                .command(
-                                                                        List.of(
-                                                                                "nft",
-                                                                                "list tables")),
-                                                        "")
-                                                .contains("inet selvedge\n")))) {
-            throw new LabException("the filters do not come back");
-        }
+                "the filters do not come back",
+                () -> ENDS.stream()
+                        .map(end -> lab.netns(end).must("nft", "list tables"))
+                        .allMatch(tables -> tables.contains("inet selvedge\n")));
         Await.pass(
                 Duration.ofSeconds(
                         5)); // What else was flushed is made in this time, and is no part of a
@@ -116,13 +105,9 @@ record Throughput(Path manifests, Progress progress) implements Benchmark {
     }
 
     private static void signal(Lab lab, String signal) {
-        ENDS.forEach(end ->
-                Exec.must(
-                        List.of(
-                                "kill",
-                                signal,
-                                Long.toString(lab.process(end).pid().orElseThrow())),
-                        ""));
+        for (var end : ENDS) {
+            Exec.must(List.of("kill", signal, "" + lab.process(end).pid().orElseThrow()), "");
+        }
     }
 
     private static String daemon(Lab lab, String node) throws IOException {
@@ -140,18 +125,8 @@ record Throughput(Path manifests, Progress progress) implements Benchmark {
         var daemon = new ProcessFiles(Path.of("/proc", daemon(lab, "edge4")));
         var before = daemon.time();
 
-        var said =
-                Exec.must(
-                        lab.netns("edge4-a")
-                                .command(
-                                        List.of(
-                                                "iperf3",
-                                                "--json",
-                                                "--time",
-                                                "4",
-                                                "--client",
-                                                lab.podAddress("cloud1-a"))),
-                        "");
+        var server = lab.podAddress("cloud1-a");
+        var said = lab.netns("edge4-a").must("iperf3", "--json", "--time", "4", "--client", server);
         if (JSON.std.mapFrom(said).get("end") instanceof Map<?, ?> end
                 && end.get("sum_received") instanceof Map<?, ?> sum
                 && sum.get("bytes") instanceof Number bytes

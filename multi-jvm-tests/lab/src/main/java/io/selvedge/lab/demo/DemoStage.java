@@ -57,10 +57,7 @@ final class DemoStage {
     }
 
     List<Pinger> ping(List<Flow> flows) {
-        var pingers = new ArrayList<Pinger>();
-        for (var flow : flows) {
-            pingers.add(flow.start());
-        }
+        var pingers = flows.stream().map(Flow::start).toList();
         pinging.addAll(pingers);
         return pingers;
     }

@@ -3,7 +3,6 @@
 package io.selvedge.lab.demo;
 
 import io.selvedge.cli.support.OutputOption;
-import io.selvedge.lab.Exec;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.Progress;
@@ -80,12 +79,8 @@ final class FailureEvidence {
                         "ip route show table all",
                         "nft list ruleset",
                         "ss -unlp")) {
-            var result = Exec.run(lab.netns(node).command(List.of("sh", "-c", command)), "");
-            text.append("# ")
-                    .append(command)
-                    .append('\n')
-                    .append(result.out())
-                    .append(result.err());
+            var result = lab.netns(node).run("sh", "-c", command);
+            text.append("# " + command + "\n" + result.out() + result.err());
         }
         return text.toString();
     }

@@ -43,14 +43,8 @@ record NewCommunity() implements DemoStep {
                     "%s are still strangers after %d s".formatted(strangers, PATIENCE.toSeconds()));
         }
         double talk = (System.nanoTime() - made) / 1e9;
-        Exec.must(
-                lab.kubectl(
-                        List.of(
-                                "wait",
-                                "--for=condition=Carries",
-                                "community/after-the-heal",
-                                "--timeout=60s")),
-                "");
+        lab.runKubectl(
+                "wait", "--for=condition=Carries", "community/after-the-heal", "--timeout=60s");
         return "pods of %s talk %.1f s after 'kubectl apply', and 'kubectl wait' knows after %.1f s"
                 .formatted(strangers, talk, (System.nanoTime() - made) / 1e9);
     }

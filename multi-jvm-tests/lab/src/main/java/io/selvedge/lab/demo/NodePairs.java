@@ -27,7 +27,7 @@ record NodePairs(LabTopology topology, Fabric fabric) {
     /** All pairs whose pods may talk. */
     List<Pair> allowed() {
         var pairs = new ArrayList<Pair>();
-        var names = topology.nodes().stream().map(LabTopology.Node::name).toList();
+        var names = topology.nodeNames();
         for (int i = 0; i < names.size(); i++) {
             for (int j = i + 1; j < names.size(); j++) {
                 if (fabric.allows(names.get(i), names.get(j))) {
@@ -57,17 +57,11 @@ record NodePairs(LabTopology topology, Fabric fabric) {
     }
 
     List<String> edges() {
-        return topology.nodes().stream()
-                .map(LabTopology.Node::name)
-                .filter(name -> fabric.member(name).isEdge())
-                .toList();
+        return topology.nodeNames().stream().filter(name -> fabric.member(name).isEdge()).toList();
     }
 
     List<String> cloudNodes() {
-        return topology.nodes().stream()
-                .map(LabTopology.Node::name)
-                .filter(name -> !fabric.member(name).isEdge())
-                .toList();
+        return topology.nodeNames().stream().filter(name -> !fabric.member(name).isEdge()).toList();
     }
 
     /** The sites where cloud nodes stand. */

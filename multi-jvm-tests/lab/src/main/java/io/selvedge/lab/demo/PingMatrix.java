@@ -3,7 +3,6 @@
 package io.selvedge.lab.demo;
 
 import io.selvedge.cli.support.Table;
-import io.selvedge.lab.Exec;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.LabTopology;
@@ -90,19 +89,10 @@ record PingMatrix() implements DemoStep {
     }
 
     private static int ping(Lab lab, LabTopology.Pod from, LabTopology.Pod to) {
-        var command =
-                List.of(
-                        "ping",
-                        "-n",
-                        "-q",
-                        "-c",
-                        Integer.toString(PINGS),
-                        "-i",
-                        "0.2",
-                        "-W",
-                        "1",
-                        lab.podAddress(to.name()));
-        var found = RECEIVED.matcher(Exec.run(lab.netns(from.name()).command(command), "").out());
+        var address = lab.podAddress(to.name());
+        var pod = lab.netns(from.name());
+        var result = pod.run("ping", "-n", "-q", "-c", "" + PINGS, "-i", "0.2", "-W", "1", address);
+        var found = RECEIVED.matcher(result.out());
         return found.find() ? Integer.parseInt(found.group(1)) : 0;
     }
 }

@@ -2,16 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab.demo;
 
-import io.selvedge.lab.Exec;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.NodeAnswer;
 import io.selvedge.plan.HostConfig;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -76,16 +73,9 @@ final class TunnelWatch {
 
     /** A path is a route; that of the tunnel to a cloud that is gone may go with it. */
     private void routes(String node) {
-        var show =
-                List.of(
-                        "ip",
-                        "route",
-                        "show",
-                        "table",
-                        "" + HostConfig.PATH_TABLE,
-                        "dev",
-                        HostConfig.DIRECT_DEVICE);
-        var now = Exec.run(lab.netns(node).command(show), "").out();
+        var table = "" + HostConfig.PATH_TABLE;
+        var device = HostConfig.DIRECT_DEVICE;
+        var now = lab.netns(node).run("ip", "route", "show", "table", table, "dev", device).out();
         var before = routes.putIfAbsent(node, now);
         if (before != null && !before.equals(now)) {
             wrong.add("%s has changed routes from %s to %s".formatted(node, before, now));
@@ -122,9 +112,8 @@ final class TunnelWatch {
     }
 
     String summary() {
-        List<String> others = new ArrayList<>(elsewhere);
-        return others.isEmpty()
+        return elsewhere.isEmpty()
                 ? "no ipsec operations"
-                : "ipsec operations only for others (" + String.join("; ", others) + ")";
+                : "ipsec operations only for others (" + String.join("; ", elsewhere) + ")";
     }
 }

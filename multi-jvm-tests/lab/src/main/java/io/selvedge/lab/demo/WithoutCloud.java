@@ -4,7 +4,6 @@ package io.selvedge.lab.demo;
 
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Cut;
-import io.selvedge.lab.Exec;
 import io.selvedge.lab.LabException;
 import java.time.Duration;
 import java.util.List;
@@ -50,8 +49,7 @@ record WithoutCloud(Duration cut) implements DemoStep {
         return stage.pairs().edges().stream()
                 .filter(edge -> {
                     var pod = lab.netns(Flow.firstPod(lab, edge));
-                    var ping = List.of("ping", "-n", "-c", "1", "-W", "0.5", cloud);
-                    return Exec.run(pod.command(ping), "").code() == 0;
+                    return pod.run("ping", "-n", "-c", "1", "-W", "0.5", cloud).code() == 0;
                 })
                 .toList();
     }

@@ -45,11 +45,7 @@ final class Continuity {
     }
 
     private void check(int from, int to) {
-        boolean wanted =
-                world.scenario().isConnector(from)
-                        || world.scenario().isConnector(to)
-                        || world.cloud().share(from, to);
-        if (!wanted || hasLeft(from) || hasLeft(to)) {
+        if (!world.mayConnect(from, to) || hasLeft(from) || hasLeft(to)) {
             reached[from][to] = false;
             return;
         }

@@ -249,10 +249,8 @@ public final class Invariants implements InvariantObserver {
                 keys.add("n" + other.number());
             }
         }
-        node.machine().relay().sas().forEach(sa -> checkNotRevoked(node, sa, keys));
-        var direct = node.machine().direct();
-        if (direct != null) {
-            direct.sas().forEach(sa -> checkNotRevoked(node, sa, keys));
+        for (var daemon : node.machine().daemons()) {
+            daemon.sas().forEach(sa -> checkNotRevoked(node, sa, keys));
         }
     }
 

@@ -11,7 +11,6 @@ import io.selvedge.sim.world.SimNode;
 import io.selvedge.sim.world.Verdict;
 import io.selvedge.sim.world.World;
 import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -31,14 +30,9 @@ public final class Liveness {
         this.passage = new PacketInvariants(world);
     }
 
-    /** The nodes that people want. */
-    private List<SimNode> wanted() {
-        return world.nodes().stream().filter(node -> world.cloud().wants(node.number())).toList();
-    }
-
     /** Whether no driver holds less than it said it does, unseen: that is a fault until it is. */
     public @Nullable String isTruthful() {
-        for (var node : wanted()) {
+        for (var node : world.declaredNodes()) {
             if (node.machine().isUndetected()) {
                 return "a driver of node %d has not done what it said".formatted(node.number());
             }
@@ -49,7 +43,7 @@ public final class Liveness {
     /** Whether whoever keeps a scope holds the same of it. */
     public @Nullable String areRecordsEqual() {
         var holders = new TreeMap<Scope, SimNode>();
-        for (var node : wanted()) {
+        for (var node : world.declaredNodes()) {
             var fabric = node.fabric();
             if (fabric == null) {
                 return "node %d has no records open".formatted(node.number());
@@ -79,7 +73,7 @@ public final class Liveness {
 
     /** Whether where a node is, is believed by itself and by all who keep its scope. */
     public @Nullable String areEndpointsBelieved() {
-        for (var node : wanted()) {
+        for (var node : world.declaredNodes()) {
             var own = node.fabric();
             if (own == null || !world.notary().isHonest(node.signer().key())) {
                 continue;
@@ -89,7 +83,7 @@ public final class Liveness {
             if (said == null) {
                 return "node %d does not believe itself".formatted(node.number());
             }
-            for (var other : wanted()) {
+            for (var other : world.declaredNodes()) {
                 var fabric = other.fabric();
                 if (fabric != null
                         && fabric.view().subscriptions(other.subject()).covers(scope)
@@ -127,7 +121,7 @@ public final class Liveness {
     /** Whether the plans of every two nodes are each other's mirror image, and reached. */
     public @Nullable String arePlansMirrored() {
         var plans = new ArrayList<Plan>();
-        for (var node : wanted()) {
+        for (var node : world.declaredNodes()) {
             var process = node.process();
             var plan = process == null ? null : process.planned();
             if (process == null || plan == null || !plan.equals(process.held())) {
@@ -166,15 +160,10 @@ public final class Liveness {
 
     /** Whether the pods of all that people want to talk reach each other. */
     public @Nullable String doPodsReach() {
-        var nodes = wanted();
+        var nodes = world.declaredNodes();
         for (var from : nodes) {
             for (var to : nodes) {
-                boolean wanted =
-                        from.number() != to.number()
-                                && (world.scenario().isConnector(from.number())
-                                        || world.scenario().isConnector(to.number())
-                                        || world.cloud().share(from.number(), to.number()));
-                if (wanted) {
+                if (from.number() != to.number() && world.mayConnect(from.number(), to.number())) {
                     var packet = passage.packet(from.number(), to.number());
                     var verdict = world.packets().send(from.number(), packet);
                     if (!(verdict instanceof Verdict.Delivered)) {
@@ -192,7 +181,7 @@ public final class Liveness {
      * for ever to come in.
      */
     public long operations() {
-        return wanted().stream()
+        return world.declaredNodes().stream()
                 .map(SimNode::process)
                 .mapToLong(process -> process == null ? 0 : process.operations())
                 .sum();

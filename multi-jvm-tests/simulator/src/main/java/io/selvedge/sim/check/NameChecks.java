@@ -104,8 +104,7 @@ public final class NameChecks {
 
     /** Whether each node names exactly the pods that run; else what is missing. */
     public @Nullable String areRight() {
-        var wanted =
-                world.nodes().stream().filter(node -> world.cloud().wants(node.number())).toList();
+        var wanted = world.declaredNodes();
         for (int service : world.workloads().services()) {
             var running =
                     wanted.stream()

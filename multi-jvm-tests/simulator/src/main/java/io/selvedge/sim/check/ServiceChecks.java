@@ -90,8 +90,7 @@ public record ServiceChecks(World world) {
      * nearest; else what is missing.
      */
     public @Nullable String areRight() {
-        var wanted =
-                world.nodes().stream().filter(node -> world.cloud().wants(node.number())).toList();
+        var wanted = world.declaredNodes();
         for (int service : world.workloads().services()) {
             for (var node : wanted) {
                 var running =
@@ -126,10 +125,7 @@ public record ServiceChecks(World world) {
     }
 
     private boolean mayTalk(SimNode one, SimNode other) {
-        return one.equals(other)
-                || world.scenario().isConnector(one.number())
-                || world.scenario().isConnector(other.number())
-                || world.cloud().share(one.number(), other.number());
+        return one.equals(other) || world.mayConnect(one.number(), other.number());
     }
 
     public static List<IpAddress> backends(SimNode node, int service) {

@@ -32,7 +32,7 @@ final class Handshakes {
         }
         var own = sa.connection;
         if (!daemon.keys().contains(own.localKey())) {
-            daemon.refused(sa);
+            daemon.remove(sa);
             return;
         }
         daemon.ask(
@@ -90,7 +90,7 @@ final class Handshakes {
             return;
         }
         if (reply.responderSpi() == 0) {
-            daemon.refused(sa);
+            daemon.remove(sa);
         } else {
             daemon.settle(
                     sa,

@@ -231,7 +231,7 @@ public final class IkeDaemon {
         return sa;
     }
 
-    private void remove(Sa sa) {
+    void remove(Sa sa) {
         sas.remove(sa.id);
         bySpi.remove(sa.spi);
         changed();
@@ -388,11 +388,6 @@ public final class IkeDaemon {
             changed();
         }
         return sa;
-    }
-
-    /** Drops what was established and failed to authenticate. */
-    void refused(Sa sa) {
-        remove(sa);
     }
 
     /** The association that carries a packet: of several the narrowest, then the newest. */

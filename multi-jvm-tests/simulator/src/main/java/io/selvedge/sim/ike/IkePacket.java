@@ -11,21 +11,20 @@ import org.jspecify.annotations.Nullable;
 /** What IKE daemons say to each other, and what their tunnels carry (RFC 7296, RFC 4303). */
 public sealed interface IkePacket {
     /** Rough length on the wire, in bytes. */
-    int size();
-
-    record InitRequest(long initiatorSpi) implements IkePacket {
-        @Override
-        public int size() {
-            return 300;
-        }
+    default int size() {
+        return switch (this) {
+            case InitRequest _, InitReply _, CreateChild _ -> 300;
+            case AuthRequest _ -> 600;
+            case AuthReply _ -> 500;
+            case Alive _, Delete _ -> 80;
+            case Knocking _ -> 60;
+            case Esp esp -> esp.inner().bytes() + 60;
+        };
     }
 
-    record InitReply(long initiatorSpi) implements IkePacket {
-        @Override
-        public int size() {
-            return 300;
-        }
-    }
+    record InitRequest(long initiatorSpi) implements IkePacket {}
+
+    record InitReply(long initiatorSpi) implements IkePacket {}
 
     /**
      * Proves a key and proposes a child.
@@ -40,12 +39,7 @@ public sealed interface IkePacket {
             IkeKey responderKey,
             SortedSet<Cidr> initiatorSelectors,
             SortedSet<Cidr> responderSelectors)
-            implements IkePacket {
-        @Override
-        public int size() {
-            return 600;
-        }
-    }
+            implements IkePacket {}
 
     /**
      * The answer.
@@ -59,12 +53,7 @@ public sealed interface IkePacket {
             long responderSpi,
             SortedSet<Cidr> initiatorSelectors,
             SortedSet<Cidr> responderSelectors)
-            implements IkePacket {
-        @Override
-        public int size() {
-            return 500;
-        }
-    }
+            implements IkePacket {}
 
     /**
      * Asks for the second child, or for its successor; or answers.
@@ -72,41 +61,16 @@ public sealed interface IkePacket {
      * @param selectors as the sender has them; null in a refusal
      */
     record CreateChild(long spi, @Nullable Selectors selectors, boolean answer)
-            implements IkePacket {
-        @Override
-        public int size() {
-            return 300;
-        }
-    }
+            implements IkePacket {}
 
     /** Dead peer detection. */
-    record Alive(long spi, boolean answer) implements IkePacket {
-        @Override
-        public int size() {
-            return 80;
-        }
-    }
+    record Alive(long spi, boolean answer) implements IkePacket {}
 
     /** Whether anybody is there; the answer says so, and no more. */
-    record Knocking(boolean answer) implements IkePacket {
-        @Override
-        public int size() {
-            return 60;
-        }
-    }
+    record Knocking(boolean answer) implements IkePacket {}
 
-    record Delete(long spi) implements IkePacket {
-        @Override
-        public int size() {
-            return 80;
-        }
-    }
+    record Delete(long spi) implements IkePacket {}
 
     /** A packet of the overlay, encrypted. */
-    record Esp(long spi, OverlayPacket inner) implements IkePacket {
-        @Override
-        public int size() {
-            return inner.bytes() + 60;
-        }
-    }
+    record Esp(long spi, OverlayPacket inner) implements IkePacket {}
 }

@@ -47,10 +47,6 @@ final class NatBox {
         }
     }
 
-    IpAddress outside() {
-        return outside;
-    }
-
     /** What a packet from inside looks like to the world. */
     UdpEndpoint translate(UdpEndpoint inside, UdpEndpoint to, long now) {
         var mapping = byInside.get(key(inside, to));

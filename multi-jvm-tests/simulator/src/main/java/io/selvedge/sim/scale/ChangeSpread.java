@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.scale;
 
-import io.selvedge.replication.record.SignedRecord;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
@@ -11,21 +10,15 @@ import java.util.List;
 
 /** How one change reaches those that are to keep it: when each of them held it first. */
 final class ChangeSpread {
-    private final SignedRecord record;
     private final long published;
     private final BitSet missing = new BitSet();
     private final int keepers;
     private final List<Long> arrivals = new ArrayList<>();
 
-    ChangeSpread(SignedRecord record, long published, Collection<Integer> keepers) {
-        this.record = record;
+    ChangeSpread(long published, Collection<Integer> keepers) {
         this.published = published;
         this.keepers = keepers.size();
         keepers.forEach(missing::set);
-    }
-
-    SignedRecord record() {
-        return record;
     }
 
     int keepers() {

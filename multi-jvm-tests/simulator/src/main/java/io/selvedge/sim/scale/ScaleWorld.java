@@ -15,7 +15,6 @@ import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.MalformedRecord;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -180,10 +179,7 @@ final class ScaleWorld {
 
     /** The authority, beside the connector, revokes a key. */
     ChangeSpread revoke() {
-        var everybody = new ArrayList<Integer>();
-        for (int node = 0; node < layout.nodes(); node++) {
-            everybody.add(node);
-        }
+        var everybody = IntStream.range(0, layout.nodes()).boxed().toList();
         var revocation = archive.revocation();
         var spread = watch(revocation, everybody);
         on(Layout.CONNECTOR, new Gossip.Published(List.of(revocation)));
@@ -306,7 +302,7 @@ final class ScaleWorld {
     }
 
     private ChangeSpread watch(SignedRecord record, Collection<Integer> keepers) {
-        var spread = new ChangeSpread(record, now(), keepers);
+        var spread = new ChangeSpread(now(), keepers);
         watched.put(record.hash(), spread);
         return spread;
     }

@@ -38,18 +38,14 @@ final class Traffic {
     /** What came since an earlier copy. */
     Traffic since(Traffic earlier) {
         var more = new long[bytes.length];
-        for (int node = 0; node < more.length; node++) {
-            more[node] = bytes[node] - earlier.bytes[node];
-        }
+        Arrays.setAll(more, node -> bytes[node] - earlier.bytes[node]);
         return new Traffic(more, datagrams - earlier.datagrams);
     }
 
     /** This and another's, of the same nodes. */
     Traffic plus(Traffic other) {
         var sum = new long[bytes.length];
-        for (int node = 0; node < sum.length; node++) {
-            sum[node] = bytes[node] + other.bytes[node];
-        }
+        Arrays.setAll(sum, node -> bytes[node] + other.bytes[node]);
         return new Traffic(sum, datagrams + other.datagrams);
     }
 
@@ -62,20 +58,11 @@ final class Traffic {
     }
 
     long total() {
-        long sum = 0;
-        for (long each : bytes) {
-            sum += each;
-        }
-        return sum;
+        return Arrays.stream(bytes).sum();
     }
 
     /** Of each node, per second, smallest first. */
     double[] perSecond(double seconds) {
-        var rates = new double[bytes.length];
-        for (int node = 0; node < rates.length; node++) {
-            rates[node] = bytes[node] / seconds;
-        }
-        Arrays.sort(rates);
-        return rates;
+        return Arrays.stream(bytes).mapToDouble(each -> each / seconds).sorted().toArray();
     }
 }

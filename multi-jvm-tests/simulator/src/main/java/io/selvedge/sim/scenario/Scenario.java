@@ -86,7 +86,7 @@ public record Scenario(
                 members.subList(0, last),
                 without,
                 links,
-                acts.stream().filter(act -> !ScenarioEvents.concerns(act, last)).toList(),
+                acts.stream().filter(act -> !act.concerns(last)).toList(),
                 faultMillis,
                 healLoss);
     }

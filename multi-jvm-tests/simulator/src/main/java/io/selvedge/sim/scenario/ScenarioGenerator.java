@@ -12,6 +12,7 @@ import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.function.LongConsumer;
+import java.util.function.LongFunction;
 
 /**
  * Draws a scenario from a seed. Each class of faults is in the world or not, so that worlds of few
@@ -46,18 +47,12 @@ public final class ScenarioGenerator {
         until = 60_000;
         places();
         groups();
-        many(
+        addEvents(
                 12,
-                at ->
-                        acts.add(
-                                new ScenarioEvent.Joins(
-                                        at, random.nextInt(communities.size()), edge())));
-        many(
+                at -> new ScenarioEvent.Joins(at, random.nextInt(communities.size()), edge()));
+        addEvents(
                 4,
-                at ->
-                        acts.add(
-                                new ScenarioEvent.Leaves(
-                                        at, random.nextInt(communities.size()), edge())));
+                at -> new ScenarioEvent.Leaves(at, random.nextInt(communities.size()), edge()));
         var links = new LinkFaults(0, 1 + random.nextInt(60), 1 + random.nextInt(40), 0, 0, 0, 0);
         ranges();
         return new Scenario(seed, sites, members, communities, links, acts, until, 0);
@@ -75,7 +70,7 @@ public final class ScenarioGenerator {
         drivers();
         disks();
         if (half()) {
-            many(2, at -> acts.add(new ScenarioEvent.Misuses(at, edge(), pick(Misuse.values()))));
+            addEvents(2, at -> new ScenarioEvent.Misuses(at, edge(), pick(Misuse.values())));
         }
         if (random.nextInt(200) == 0) {
             cutForAnHour();
@@ -86,7 +81,7 @@ public final class ScenarioGenerator {
         ranges();
         services();
         standbys();
-        many(3, at -> acts.add(new ScenarioEvent.Rekeys(at, node(), half())));
+        addEvents(3, at -> new ScenarioEvent.Rekeys(at, node(), half()));
         return new Scenario(seed, sites, members, communities, links, acts, until, healLoss);
     }
 
@@ -203,24 +198,19 @@ public final class ScenarioGenerator {
                                 new ScenarioEvent.ClockJumps(
                                         at, node(), random.nextLong(2 * far) - far));
                     });
-            many(
-                    2,
-                    at ->
-                            acts.add(
-                                    new ScenarioEvent.ClockDrifts(
-                                            at, node(), random.nextInt(101) - 50)));
+            addEvents(2, at -> new ScenarioEvent.ClockDrifts(at, node(), random.nextInt(101) - 50));
         }
     }
 
     private void ways() {
         if (half()) {
-            many(3, at -> acts.add(new ScenarioEvent.NatForgets(at, random.nextInt(sites.size()))));
+            addEvents(3, at -> new ScenarioEvent.NatForgets(at, random.nextInt(sites.size())));
         }
         if (half()) {
-            many(3, at -> acts.add(new ScenarioEvent.Moves(at, edge())));
+            addEvents(3, at -> new ScenarioEvent.Moves(at, edge()));
         }
         if (random.nextInt(3) == 0) {
-            many(2, at -> acts.add(new ScenarioEvent.DaemonRestarts(at, node(), half())));
+            addEvents(2, at -> new ScenarioEvent.DaemonRestarts(at, node(), half()));
         }
     }
 
@@ -237,7 +227,7 @@ public final class ScenarioGenerator {
                     });
         }
         if (random.nextInt(3) == 0) {
-            many(1, at -> acts.add(new ScenarioEvent.Removed(at, edge())));
+            addEvents(1, at -> new ScenarioEvent.Removed(at, edge()));
         }
     }
 
@@ -254,12 +244,7 @@ public final class ScenarioGenerator {
                     });
         }
         if (random.nextInt(3) == 0) {
-            many(
-                    2,
-                    at ->
-                            acts.add(
-                                    new ScenarioEvent.DriverHangs(
-                                            at, node(), random.nextLong(12_000))));
+            addEvents(2, at -> new ScenarioEvent.DriverHangs(at, node(), random.nextLong(12_000)));
         }
     }
 
@@ -301,7 +286,7 @@ public final class ScenarioGenerator {
                     });
         }
         if (random.nextInt(4) == 0) {
-            many(3, at -> acts.add(new ScenarioEvent.JournalFails(at, 1 + random.nextInt(2))));
+            addEvents(3, at -> new ScenarioEvent.JournalFails(at, 1 + random.nextInt(2)));
         }
     }
 
@@ -333,16 +318,12 @@ public final class ScenarioGenerator {
     /** Pods are there from the start, and others come and go whatever is cut then. */
     private void services() {
         if (random.nextInt(3) == 0) {
-            many(8, _ -> acts.add(new ScenarioEvent.PodStarts(0, node(), random.nextInt(3))));
-            many(
+            addEvents(8, _ -> new ScenarioEvent.PodStarts(0, node(), random.nextInt(3)));
+            addEvents(
                     10,
-                    at ->
-                            acts.add(
-                                    random.nextInt(3) == 0
-                                            ? new ScenarioEvent.PodEnds(
-                                                    at, node(), random.nextInt(3))
-                                            : new ScenarioEvent.PodStarts(
-                                                    at, node(), random.nextInt(3))));
+                    at -> random.nextInt(3) == 0
+                            ? new ScenarioEvent.PodEnds(at, node(), random.nextInt(3))
+                            : new ScenarioEvent.PodStarts(at, node(), random.nextInt(3)));
         }
     }
 
@@ -394,6 +375,11 @@ public final class ScenarioGenerator {
         for (int i = 0; i < count; i++) {
             draw.accept(random.nextLong(until));
         }
+    }
+
+    /** Adds between one and {@code most} events, each at a random time. */
+    private void addEvents(int most, LongFunction<ScenarioEvent> event) {
+        many(most, at -> acts.add(event.apply(at)));
     }
 
     private boolean half() {

@@ -37,17 +37,7 @@ public final class FakeSigner implements Verifier {
         return new Cheap(new RecordKey(Bytes.of(bytes)));
     }
 
-    private static final class Cheap implements Signer {
-        private final RecordKey key;
-
-        Cheap(RecordKey key) {
-            this.key = key;
-        }
-
-        @Override
-        public RecordKey key() {
-            return key;
-        }
+    private record Cheap(RecordKey key) implements Signer {
 
         @Override
         public Bytes sign(Bytes bytes) {

@@ -80,13 +80,7 @@ final class HostileNode {
                 var all = new TreeSet<Subject>();
                 world.nodes().forEach(each -> all.add(each.subject()));
                 var subject = new Subject(SimAuthority.CLUSTER, "community:c0");
-                yield List.of(
-                        node.signer()
-                                .sign(
-                                        subject,
-                                        new Scope.OfCommunity("c0"),
-                                        version(),
-                                        new Community("c0", all)));
+                yield List.of(sign(node, subject, new Scope.OfCommunity("c0"), new Community("c0", all)));
             }
             case FOREIGN_ENDPOINT ->
                     List.of(sign(node, victim.subject(), version(), endpoint("203.0.113.9")));
@@ -100,13 +94,8 @@ final class HostileNode {
             case FALSE_REVOCATION -> {
                 var subject =
                         new Subject(SimAuthority.CLUSTER, "key:" + victim.signer().key().hex());
-                yield List.of(
-                        node.signer()
-                                .sign(
-                                        subject,
-                                        new Scope.Fabric(),
-                                        version(),
-                                        new Revocation(victim.signer().key(), "not mine to say")));
+                var revocation = new Revocation(victim.signer().key(), "not mine to say");
+                yield List.of(sign(node, subject, new Scope.Fabric(), revocation));
             }
             case LYING_ENDPOINT ->
                     List.of(sign(node, node.subject(), version(), endpoint("10.244.1.1")));
@@ -114,13 +103,7 @@ final class HostileNode {
                 var flood = new ArrayList<SignedRecord>();
                 for (int i = 0; i < FLOOD; i++) {
                     var subject = new Subject(SimAuthority.CLUSTER, "flood-" + i);
-                    flood.add(
-                            node.signer()
-                                    .sign(
-                                            subject,
-                                            new Scope.Fabric(),
-                                            version(),
-                                            endpoint("203.0.113.7")));
+                    flood.add(sign(node, subject, new Scope.Fabric(), endpoint("203.0.113.7")));
                 }
                 yield flood;
             }
@@ -129,6 +112,11 @@ final class HostileNode {
 
     private Version version() {
         return new Version(1, ++last);
+    }
+
+    /** Signs a record in any scope with the node's key and the next version. */
+    private SignedRecord sign(SimNode node, Subject subject, Scope scope, Payload payload) {
+        return node.signer().sign(subject, scope, version(), payload);
     }
 
     private static SignedRecord sign(

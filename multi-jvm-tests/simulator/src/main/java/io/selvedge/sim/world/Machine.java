@@ -12,6 +12,7 @@ import io.selvedge.sim.host.CrashPoint;
 import io.selvedge.sim.host.InjectedFaults;
 import io.selvedge.sim.host.KernelPart;
 import io.selvedge.sim.ike.IkeDaemon;
+import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -91,16 +92,18 @@ public final class Machine {
         return direct != null && direct.port() == port ? direct : null;
     }
 
+    /** Returns the relay daemon, followed by the direct daemon if the host has one. */
+    public List<IkeDaemon> daemons() {
+        return direct == null ? List.of(relay) : List.of(relay, direct);
+    }
+
     public boolean isOn() {
         return on;
     }
 
     void switchOn() {
         on = true;
-        relay.start();
-        if (direct != null) {
-            direct.start();
-        }
+        daemons().forEach(IkeDaemon::start);
     }
 
     void switchOff() {
@@ -110,10 +113,7 @@ public final class Machine {
         cni.clear();
         paths.clear();
         services.drift();
-        relay.stop();
-        if (direct != null) {
-            direct.stop();
-        }
+        daemons().forEach(IkeDaemon::stop);
     }
 
     /** No driver does wrong any more. */

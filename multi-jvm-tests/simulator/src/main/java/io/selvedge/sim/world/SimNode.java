@@ -156,11 +156,7 @@ public final class SimNode {
         world.trace(number, () -> reboot ? "machine reboots" : "process crashes");
         process = null;
         fuse.putOut();
-        machine.relay().forgetListeners();
-        var direct = machine.direct();
-        if (direct != null) {
-            direct.forgetListeners();
-        }
+        machine.daemons().forEach(IkeDaemon::forgetListeners);
         store.close(reboot, random);
         loseWhatTheCodeDoesNotKeep();
         if (reboot) {

@@ -157,6 +157,16 @@ public final class World {
         return nodes;
     }
 
+    /** Returns the nodes that the intent still declares. */
+    public List<SimNode> declaredNodes() {
+        return nodes.stream().filter(node -> cloud.wants(node.number())).toList();
+    }
+
+    /** Returns whether one of the two nodes is a connector, or both share a Community. */
+    public boolean mayConnect(int a, int b) {
+        return scenario.isConnector(a) || scenario.isConnector(b) || cloud.share(a, b);
+    }
+
     public void links(LinkFaults wanted) {
         links = wanted;
         underlay.faults(wanted);
