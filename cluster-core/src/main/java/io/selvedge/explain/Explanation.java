@@ -4,7 +4,6 @@ package io.selvedge.explain;
 
 import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * The chain by which packets of one node's pods reach another's, as the first of them sees it. Each
@@ -85,10 +84,5 @@ public record Explanation(String from, String to, List<Reached> links) {
             return new Reached(
                     link, State.BROKEN, "no packet is answered just now; " + says, records, SOUGHT);
         }
-    }
-
-    /** Of the links that packets do not pass the one that explains the others. */
-    public Optional<Reached> broken() {
-        return links.stream().filter(each -> each.state() == State.BROKEN).min(BY_CAUSE);
     }
 }

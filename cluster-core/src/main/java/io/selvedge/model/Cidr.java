@@ -117,7 +117,7 @@ public record Cidr(IpAddress base, int length) implements Comparable<Cidr> {
         if (!contains(address)) {
             throw new IllegalArgumentException(address + " is not in " + this);
         }
-        return number(address).subtract(number(base)).longValueExact();
+        return address.toBigInteger().subtract(base.toBigInteger()).longValueExact();
     }
 
     /** The place of the prefix of {@code length} bits, within this one, that holds an address. */
@@ -125,8 +125,8 @@ public record Cidr(IpAddress base, int length) implements Comparable<Cidr> {
         if (!contains(address)) {
             throw new IllegalArgumentException(address + " is not in " + this);
         }
-        return number(address)
-                .subtract(number(base))
+        return address.toBigInteger()
+                .subtract(base.toBigInteger())
                 .shiftRight(base.bits() - length)
                 .longValueExact();
     }
@@ -177,15 +177,11 @@ public record Cidr(IpAddress base, int length) implements Comparable<Cidr> {
     }
 
     private IpAddress after(BigInteger offset) {
-        byte[] sum = number(base).add(offset).toByteArray();
+        byte[] sum = base.toBigInteger().add(offset).toByteArray();
         byte[] bytes = new byte[base.bits() / 8];
         int keep = Math.min(sum.length, bytes.length);
         System.arraycopy(sum, sum.length - keep, bytes, bytes.length - keep, keep);
         return IpAddress.of(bytes);
-    }
-
-    private static BigInteger number(IpAddress address) {
-        return new BigInteger(1, address.bytes().toArray());
     }
 
     private static IpAddress masked(IpAddress address, int length) {

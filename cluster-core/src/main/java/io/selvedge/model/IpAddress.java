@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.model;
 
+import java.math.BigInteger;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 
@@ -27,6 +28,11 @@ public record IpAddress(Bytes bytes) implements Comparable<IpAddress> {
 
     public static IpAddress of(byte[] bytes) {
         return new IpAddress(Bytes.of(bytes));
+    }
+
+    /** Returns the address as an unsigned number. */
+    public BigInteger toBigInteger() {
+        return new BigInteger(1, bytes.toArray());
     }
 
     public boolean isV6() {

@@ -49,14 +49,6 @@ public final class ObservedPaths {
         return byPeer;
     }
 
-    public List<IkeSa> relay() {
-        return relay;
-    }
-
-    public List<IkeSa> direct() {
-        return direct;
-    }
-
     public SortedSet<String> routes() {
         return routes;
     }

@@ -23,17 +23,6 @@ public record PeerPath(
         childIds = List.copyOf(childIds);
     }
 
-    /** One of which there is no more to say. */
-    public PeerPath(
-            String peer,
-            State state,
-            Way way,
-            List<Long> ikeIds,
-            List<Long> childIds,
-            long sinceMillis) {
-        this(peer, state, way, ikeIds, childIds, sinceMillis, Course.PLAIN);
-    }
-
     /**
      * What else there is to a path.
      *

@@ -35,7 +35,6 @@ import io.selvedge.wire.proto.RevocationProto;
 import io.selvedge.wire.proto.RosterProto;
 import io.selvedge.wire.proto.ServiceSpecProto;
 import io.selvedge.wire.proto.TrustBundleProto;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -304,10 +303,8 @@ final class PayloadCodec {
     }
 
     private static Payload held(HeldConnectorsProto proto) throws MalformedRecord {
-        var connectors = new ArrayList<Subject>();
-        for (var each : proto.getConnectorsList()) {
-            connectors.add(WireFields.subject("held.connectors", each));
-        }
+        var connectors =
+                WireFields.list("held.connectors", proto.getConnectorsList(), WireFields::subject);
         return WireFields.checked("held.connectors", () -> new ActiveConnectors(connectors));
     }
 

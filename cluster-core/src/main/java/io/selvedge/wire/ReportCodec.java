@@ -22,7 +22,6 @@ import io.selvedge.wire.proto.StartedProto;
 import io.selvedge.wire.proto.TunnelProto;
 import java.time.Instant;
 import java.util.List;
-import java.util.TreeSet;
 
 /** Reports to bytes and back, as they rest on disk and travel. */
 public final class ReportCodec {
@@ -148,10 +147,7 @@ public final class ReportCodec {
     private static Report inventory(InventoryProto proto) throws MalformedRecord {
         var after =
                 proto.getAfter().isEmpty() ? null : WireFields.subject("after", proto.getAfter());
-        var peers = new TreeSet<Subject>();
-        for (var peer : proto.getPeersList()) {
-            peers.add(WireFields.subject("peers", peer));
-        }
+        var peers = WireFields.set("peers", proto.getPeersList(), WireFields::subject);
         return WireFields.checked(
                 "inventory", () -> new Report.Inventory(after, peers, proto.getOpen()));
     }

@@ -21,6 +21,7 @@ import io.selvedge.replication.trust.View;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -56,7 +57,7 @@ class ExplainerTest {
         var explanation = explain("node2");
         assertThat(explanation.links()).extracting(Reached::link).containsExactly(Link.values());
         assertThat(explanation.links()).extracting(Reached::state).containsOnly(State.HOLDS);
-        assertThat(explanation.broken()).isEmpty();
+        assertThat(rootCause(explanation)).isEmpty();
         assertThat(reached(explanation, Link.COMMUNITY).says()).isEqualTo("community line");
         assertThat(reached(explanation, Link.COMMUNITY).records())
                 .singleElement()
@@ -81,7 +82,7 @@ class ExplainerTest {
 
     @Test
     void withoutACommonCommunityItSaysInWhichTheyAre() {
-        var broken = explain("node3").broken().orElseThrow();
+        var broken = rootCause(explain("node3")).orElseThrow();
         assertThat(broken.link()).isEqualTo(Link.COMMUNITY);
         assertThat(broken.says()).contains("node1 is in line, node3 in office");
         assertThat(broken.fix()).contains("members of one Community");
@@ -100,14 +101,14 @@ class ExplainerTest {
 
     @Test
     void aNodeOfWhichNothingIsHeldIsMissed() {
-        var broken = explain("edge9").broken().orElseThrow();
+        var broken = rootCause(explain("edge9")).orElseThrow();
         assertThat(broken.link()).isEqualTo(Link.GRANT);
         assertThat(broken.says()).contains("holds no grant of edge9");
     }
 
     @Test
     void theCloudIsReachedWithoutACommunity() {
-        assertThat(explain("node0").broken()).isEmpty();
+        assertThat(rootCause(explain("node0"))).isEmpty();
         assertThat(reached(explain("node0"), Link.COMMUNITY).says())
                 .isEqualTo("every node with the cloud");
     }
@@ -139,7 +140,7 @@ class ExplainerTest {
     void withoutAnyTunnelThePathIsBroken() {
         path("node2", PeerPath.State.DOWN, Way.NONE);
         health("node2", Health.DEAD, new Fault(Step.TUNNEL, "nothing answers at 10.99.2.2"));
-        var broken = explain("node2").broken().orElseThrow();
+        var broken = rootCause(explain("node2")).orElseThrow();
         assertThat(broken.link()).isEqualTo(Link.PATH);
         assertThat(broken.fix()).isEqualTo("nothing answers at 10.99.2.2");
     }
@@ -148,11 +149,11 @@ class ExplainerTest {
     @Test
     void whileTheReasonIsLookedForNobodyIsBlamed() {
         path("node2", PeerPath.State.DOWN, Way.NONE);
-        assertThat(explain("node2").broken().orElseThrow().fix()).isEqualTo(Explanation.SOUGHT);
+        assertThat(rootCause(explain("node2")).orElseThrow().fix()).isEqualTo(Explanation.SOUGHT);
         health("node2", Health.DEAD, Fault.SOUGHT);
-        assertThat(explain("node2").broken().orElseThrow().fix()).isEqualTo(Explanation.SOUGHT);
+        assertThat(rootCause(explain("node2")).orElseThrow().fix()).isEqualTo(Explanation.SOUGHT);
         health.clear();
-        assertThat(explain("node2").broken().orElseThrow().fix()).isEqualTo(Explanation.SOUGHT);
+        assertThat(rootCause(explain("node2")).orElseThrow().fix()).isEqualTo(Explanation.SOUGHT);
     }
 
     /** To see whether the peer runs would send people to the wrong machine. */
@@ -161,7 +162,7 @@ class ExplainerTest {
     void whatKeepsATunnelFromStandingGoesBeforeThatThereIsNone(Step step, Link link) {
         path("node2", PeerPath.State.DOWN, Way.NONE);
         health("node2", Health.DEAD, new Fault(step, "dropped by chain X"));
-        var broken = explain("node2").broken().orElseThrow();
+        var broken = rootCause(explain("node2")).orElseThrow();
         assertThat(broken.link()).isEqualTo(link);
         assertThat(broken.says()).contains("dropped by chain X");
         assertThat(broken.fix()).isEmpty();
@@ -177,7 +178,7 @@ class ExplainerTest {
     @CsvSource({"FIREWALL, FILTER", "ROUTE, ROUTE", "BEYOND, PROBES"})
     void whatStopsPacketsIsSaidOfItsLink(Step step, Link link) {
         health("node2", Health.DEAD, new Fault(step, "dropped by chain X"));
-        var broken = explain("node2").broken().orElseThrow();
+        var broken = rootCause(explain("node2")).orElseThrow();
         assertThat(broken.link()).isEqualTo(link);
         assertThat(broken.says() + broken.fix()).contains("dropped by chain X");
     }
@@ -187,7 +188,7 @@ class ExplainerTest {
     void aFaultOfTheNodeWeakensWhatStillCarries(String part, Link link) {
         faults.put(part, "nft: no room");
         var explanation = explain("node2");
-        assertThat(explanation.broken()).isEmpty();
+        assertThat(rootCause(explanation)).isEmpty();
         assertThat(reached(explanation, link).state()).isEqualTo(State.WEAK);
         assertThat(reached(explanation, link).says()).contains("no room");
     }
@@ -223,10 +224,17 @@ class ExplainerTest {
     }
 
     private void path(String peer, PeerPath.State state, Way way) {
-        paths.put(peer, new PeerPath(peer, state, way, List.of(7L), List.of(8L), NOW - 60_000));
+        paths.put(peer, new PeerPath(peer, state, way, List.of(7L), List.of(8L), NOW - 60_000, PeerPath.Course.PLAIN));
     }
 
     private void health(String peer, Health is, @Nullable Fault fault) {
         health.put(peer, new PeerHealth(peer, is, NOW - 3_000, fault));
+    }
+
+    /** Returns the broken link that explains all other broken links. */
+    private static Optional<Explanation.Reached> rootCause(Explanation explanation) {
+        return explanation.links().stream()
+                .filter(each -> each.state() == Explanation.State.BROKEN)
+                .min(Explanation.BY_CAUSE);
     }
 }

@@ -10,6 +10,7 @@ import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
 import io.selvedge.plan.IpsecResource.Connection;
+import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
 import java.time.Duration;
 import java.util.List;
@@ -64,7 +65,7 @@ class ObservedPathsTest {
     private static IkeSa adopted(Plan plan, IkeSa association) {
         return new ObservedPaths(List.of(), List.of(association), new TreeSet<>())
                 .adoptedBy(plan)
-                .direct()
+                .of(PeerPlan.Daemon.DIRECT)
                 .getFirst();
     }
 

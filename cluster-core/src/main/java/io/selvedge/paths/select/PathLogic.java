@@ -327,11 +327,6 @@ public final class PathLogic {
         return path != null && (path.way() == Way.DIRECT || path.way() == Way.LAN);
     }
 
-    /** How a peer is reached, as of the last step; null when it is not planned. */
-    public @Nullable PeerPath path(String peer) {
-        return paths.get(peer);
-    }
-
     /** How each peer is reached, as of the last step, by the peer's name. */
     public SortedMap<String, PeerPath> paths() {
         return new TreeMap<>(paths);

@@ -153,7 +153,7 @@ class LastWaysTest {
     }
 
     private String relay() {
-        return String.valueOf(Objects.requireNonNull(logic.path(peer(2).name())).course().relay());
+        return String.valueOf(Objects.requireNonNull(logic.paths().get(peer(2).name())).course().relay());
     }
 
     private ObservedPaths seen(Stream<IkeSa> associations) {

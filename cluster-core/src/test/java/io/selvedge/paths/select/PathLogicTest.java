@@ -166,7 +166,7 @@ class PathLogicTest {
     }
 
     private PeerPath path(int peer) {
-        return Objects.requireNonNull(logic.path("node" + peer));
+        return Objects.requireNonNull(logic.paths().get("node" + peer));
     }
 
     /** Else nobody could find out that it carries. */

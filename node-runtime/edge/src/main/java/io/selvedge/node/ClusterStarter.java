@@ -28,6 +28,7 @@ import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.Backlog;
 import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.SteadyClock;
 import io.selvedge.paths.Health;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
@@ -284,7 +285,7 @@ final class ClusterStarter implements AutoCloseable {
 
     private Map<String, Instant> seen() {
         var now = Instant.now();
-        var seen = board.tunnels().provenAt(now, System.nanoTime() / 1_000_000);
+        var seen = board.tunnels().provenAt(now, SteadyClock.nowMillis());
         seen.put(identity.grant().name(), now);
         return seen;
     }

@@ -35,6 +35,7 @@ import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.Backlog;
 import io.selvedge.node.status.OperationLedger;
 import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.SteadyClock;
 import io.selvedge.node.uplinks.UplinkController;
 import io.selvedge.plan.IncrementalPlanner;
 import io.selvedge.socket.LineServer;
@@ -184,7 +185,7 @@ public final class Node implements LivenessCheck, AutoCloseable {
                         kernel,
                         names,
                         probes,
-                        new ProbeRate(() -> System.nanoTime() / 1_000_000, PRESSURE::isHigh));
+                        new ProbeRate(SteadyClock::nowMillis, PRESSURE::isHigh));
         long started = System.nanoTime();
         var core = core(settings, identity);
         if (uplinks != null) {

@@ -46,6 +46,7 @@ import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.ChangeTimes;
 import io.selvedge.node.status.OperationLedger;
 import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.SteadyClock;
 import io.selvedge.node.uplinks.UplinkController;
 import io.selvedge.node.uplinks.UplinksActor;
 import io.selvedge.plan.HostConfig;
@@ -137,7 +138,7 @@ record NodeWiring(
                         probers(Use.PATH, alertness),
                         probers(
                                 Use.CONNECTOR,
-                                new ProbeRate(() -> System.nanoTime() / 1_000_000, () -> false)),
+                                new ProbeRate(SteadyClock::nowMillis, () -> false)),
                         UdpIkeProber::new,
                         reflected ->
                                 new HostTraversal(settings.stunPort(), reflected, board.faults()),
@@ -176,7 +177,7 @@ record NodeWiring(
                                         probes.counting(Use.HEALTH, listener),
                                         near
                                                 ? new ProbeRate(
-                                                        () -> System.nanoTime() / 1_000_000,
+                                                        SteadyClock::nowMillis,
                                                         () -> false)
                                                 : alertness),
                         UdpIkeProber::new,
@@ -204,7 +205,7 @@ record NodeWiring(
         return input -> {
             if (input instanceof NodeInput.PathsSeen(var plan, var observed, _)) {
                 board.talkers().take().forEach(brake::slow);
-                brake.look(() -> observed.relayChildren(plan), System.nanoTime() / 1_000_000);
+                brake.look(() -> observed.relayChildren(plan), SteadyClock.nowMillis());
                 board.leave(new StatusRegistry.Slowed(brake.slowed()));
             }
         };

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.driver.ipsec.OwnIkeKey;
+import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
@@ -423,7 +424,10 @@ public abstract class IpsecBackendContract {
         try {
             var generator = KeyPairGenerator.getInstance("EC");
             generator.initialize(new ECGenParameterSpec("secp256r1"));
-            return OwnIkeKey.of(generator.generateKeyPair());
+            var pair = generator.generateKeyPair();
+            return new OwnIkeKey(
+                    new IkeKey(Bytes.of(pair.getPublic().getEncoded())),
+                    Bytes.of(pair.getPrivate().getEncoded()));
         } catch (GeneralSecurityException impossible) {
             throw new AssertionError(impossible);
         }

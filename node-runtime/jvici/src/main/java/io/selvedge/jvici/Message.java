@@ -8,7 +8,6 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 
@@ -170,11 +169,6 @@ public final class Message {
 
         public Builder section(String name, Message message) {
             elements.put(name, new Element.Section(message));
-            return this;
-        }
-
-        public Builder sections(Map<String, Message> sections) {
-            sections.forEach(this::section);
             return this;
         }
 

@@ -8,7 +8,6 @@ import io.selvedge.model.IkeKey;
 import io.selvedge.plan.IpsecResource;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.security.KeyPair;
 
 /**
  * Both halves of an IKE key that this node holds.
@@ -16,12 +15,6 @@ import java.security.KeyPair;
  * @param privateKey PKCS#8, DER or PEM
  */
 public record OwnIkeKey(IkeKey publicKey, Bytes privateKey) {
-
-    public static OwnIkeKey of(KeyPair pair) {
-        return new OwnIkeKey(
-                new IkeKey(Bytes.of(pair.getPublic().getEncoded())),
-                Bytes.of(pair.getPrivate().getEncoded()));
-    }
 
     /** The private half from a file; that the halves belong together shows when it is loaded. */
     public static OwnIkeKey read(Path file, IkeKey publicKey) throws IOException {

@@ -70,8 +70,8 @@ final class NftElements {
     /** The fewest prefixes that make up the range. */
     private static List<Cidr> prefixes(IpAddress first, IpAddress last) {
         var prefixes = new ArrayList<Cidr>();
-        var end = number(last);
-        for (var next = number(first); next.compareTo(end) <= 0; ) {
+        var end = last.toBigInteger();
+        for (var next = first.toBigInteger(); next.compareTo(end) <= 0; ) {
             var room = end.subtract(next).add(BigInteger.ONE).bitLength() - 1;
             int zeros = next.signum() == 0 ? first.bits() : next.getLowestSetBit();
             int free = Math.min(zeros, room);
@@ -79,10 +79,6 @@ final class NftElements {
             next = next.add(BigInteger.ONE.shiftLeft(free));
         }
         return Collections.unmodifiableList(prefixes);
-    }
-
-    private static BigInteger number(IpAddress address) {
-        return new BigInteger(1, address.bytes().toArray());
     }
 
     private static IpAddress address(BigInteger number, int bits) {

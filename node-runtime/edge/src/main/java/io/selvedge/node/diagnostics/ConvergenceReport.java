@@ -3,6 +3,7 @@
 package io.selvedge.node.diagnostics;
 
 import io.selvedge.explain.GrantDigest;
+import io.selvedge.model.EnumNames;
 import io.selvedge.model.Subject;
 import io.selvedge.node.diagnostics.ChangeLog.Change;
 import io.selvedge.node.status.ApplyHistory.Arrival;
@@ -15,7 +16,6 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
@@ -248,7 +248,7 @@ final class ConvergenceReport {
         var fields = new LinkedHashMap<String, @Nullable Object>();
         fields.put("node", node.checked().node());
         fields.put("site", node.site());
-        fields.put("state", progress.state().name().toLowerCase(Locale.ROOT));
+        fields.put("state", EnumNames.lower(progress.state()));
         fields.put("wants", id(newest(node.node())));
         fields.put("carries", id(carried));
         fields.put("since", since(progress, carried));

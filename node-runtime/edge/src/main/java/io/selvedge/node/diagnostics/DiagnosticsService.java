@@ -308,7 +308,7 @@ public final class DiagnosticsService {
         return json(answer);
     }
 
-    private static String json(Map<String, ? extends @Nullable Object> fields) {
+    static String json(Map<String, ? extends @Nullable Object> fields) {
         try {
             return JSON.std.with(JSON.Feature.WRITE_NULL_PROPERTIES).asString(fields);
         } catch (IOException impossible) {

@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
+import static io.selvedge.model.EnumNames.lower;
+
 import io.selvedge.explain.GrantDigest;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.StatusRegistry.Decided;
@@ -12,7 +14,6 @@ import io.selvedge.plan.PeerPlan;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -151,9 +152,5 @@ record NodeCheckResult(
         fields.put("weak", weak);
         fields.put("problem", problem);
         return fields;
-    }
-
-    private static String lower(Enum<?> value) {
-        return value.name().toLowerCase(Locale.ROOT);
     }
 }

@@ -2,6 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
+import static io.selvedge.model.EnumNames.kebab;
+import static io.selvedge.model.EnumNames.lower;
+
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.driver.ipsec.Esp;
 import io.selvedge.driver.nft.Drops;
@@ -12,6 +15,7 @@ import io.selvedge.node.metrics.NodeMetrics;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.status.OperationLedger;
 import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.SteadyClock;
 import io.selvedge.node.status.UplinkState;
 import io.selvedge.paths.Health;
 import io.selvedge.paths.HealthProbeHistory;
@@ -20,13 +24,11 @@ import io.selvedge.paths.PeerPath;
 import io.selvedge.plan.Connectors;
 import io.selvedge.plan.PeerPlan;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
@@ -71,11 +73,7 @@ public final class NodeStatus {
     }
 
     public String json() {
-        try {
-            return JSON.std.with(JSON.Feature.WRITE_NULL_PROPERTIES).asString(document());
-        } catch (IOException impossible) {
-            throw new UncheckedIOException(impossible);
-        }
+        return DiagnosticsService.json(document());
     }
 
     /** What monitoring reads of the same. */
@@ -191,19 +189,15 @@ public final class NodeStatus {
                 "provenSecondsAgo",
                 known == null || known.provenAt() == HealthProbeHistory.Proof.NEVER
                         ? null
-                        : (millis() - known.provenAt()) / 1000.0);
+                        : (SteadyClock.nowMillis() - known.provenAt()) / 1000.0);
         var fault = known == null ? null : known.fault();
         tunnel.put(
                 "fault",
                 fault == null ? null : Map.of("step", lower(fault.step()), "says", fault.words()));
     }
 
-    private static long millis() {
-        return System.nanoTime() / 1_000_000;
-    }
-
     private Map<String, @Nullable Object> tunnel(PeerPath path) {
-        long age = millis() - path.sinceMillis();
+        long age = SteadyClock.nowMillis() - path.sinceMillis();
         var tunnel = new LinkedHashMap<String, @Nullable Object>();
         tunnel.put("peer", path.peer());
         tunnel.put("state", lower(path.state()));
@@ -262,14 +256,6 @@ public final class NodeStatus {
         outbox.put("dropped", status.dropped());
         outbox.put("failure", reports.failure());
         return outbox;
-    }
-
-    private static String lower(Enum<?> value) {
-        return value.name().toLowerCase(Locale.ROOT);
-    }
-
-    private static String kebab(Enum<?> value) {
-        return lower(value).replace('_', '-');
     }
 
     private static double seconds(Duration duration) {

@@ -14,6 +14,7 @@ import io.selvedge.model.Subject;
 import io.selvedge.node.diagnostics.DiagnosticsService.Problem;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.StatusRegistry.Decided;
+import io.selvedge.node.status.SteadyClock;
 import io.selvedge.plan.Connectors;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -163,7 +164,7 @@ record PairDiagnostics(
                         board.paths().peers(),
                         board.tunnels().health(),
                         board.faults().standing(),
-                        System.nanoTime() / 1_000_000);
+                        SteadyClock.nowMillis());
         return PathExplanation.of(Explainer.explain(now, to));
     }
 }

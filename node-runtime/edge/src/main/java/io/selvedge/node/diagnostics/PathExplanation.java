@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
+import static io.selvedge.model.EnumNames.lower;
+
 import io.selvedge.explain.Explanation;
 import io.selvedge.explain.Explanation.Link;
 import io.selvedge.explain.Explanation.Reached;
@@ -173,9 +175,5 @@ record PathExplanation(String from, String to, List<Reached> links, @Nullable St
 
     private static String upper(String word) {
         return word.toUpperCase(Locale.ROOT);
-    }
-
-    private static String lower(Enum<?> value) {
-        return value.name().toLowerCase(Locale.ROOT);
     }
 }

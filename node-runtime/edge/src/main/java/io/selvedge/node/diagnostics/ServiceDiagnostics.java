@@ -2,12 +2,15 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
+import static io.selvedge.model.EnumNames.kebab;
+
 import io.selvedge.model.DidYouMean;
 import io.selvedge.model.PeerLatencies;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.node.services.ServiceController;
 import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.SteadyClock;
 import io.selvedge.plan.service.Candidate;
 import io.selvedge.plan.service.EndpointSelector;
 import io.selvedge.plan.service.EndpointSelector.Judged;
@@ -21,7 +24,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -207,7 +209,7 @@ final class ServiceDiagnostics {
         boolean none =
                 judged.isEmpty() || judged.getFirst().verdict() != EndpointSelector.Verdict.CHOSEN;
         var otherwise = besideKubeProxy ? "kube-proxy" : "refused";
-        fields.put("rule", none ? otherwise : word(chosen.choice().rule()));
+        fields.put("rule", none ? otherwise : kebab(chosen.choice().rule()));
         fields.put("more", judged.size() - shown.size());
         fields.put(
                 "endpoints",
@@ -224,7 +226,7 @@ final class ServiceDiagnostics {
         fields.put(
                 "address",
                 new Frontend.Backend(judged.candidate().address(), pod.target(port)).toString());
-        fields.put("verdict", word(judged.verdict()));
+        fields.put("verdict", kebab(judged.verdict()));
         fields.put(
                 "why",
                 none && judged.verdict() == EndpointSelector.Verdict.NOT_NEAREST
@@ -287,13 +289,9 @@ final class ServiceDiagnostics {
                 };
         if (ofLink && !judged.link().equals(PeerLink.SOUND)) {
             return Instant.now()
-                    .minusMillis(System.nanoTime() / 1_000_000 - judged.link().since())
+                    .minusMillis(SteadyClock.nowMillis() - judged.link().since())
                     .toString();
         }
         return claim == null ? "" : Instant.ofEpochSecond(claim.since()).toString();
-    }
-
-    private static String word(Enum<?> value) {
-        return value.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 }

@@ -18,6 +18,7 @@ import io.selvedge.node.paths.FpingProber;
 import io.selvedge.node.paths.IkeProber;
 import io.selvedge.node.paths.Prober;
 import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.SteadyClock;
 import io.selvedge.paths.Health;
 import io.selvedge.paths.HealthProbeHistory;
 import io.selvedge.paths.IkeProbe;
@@ -159,12 +160,12 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
                         sizes,
                         reasons,
                         parts.board().faults(),
-                        HealthActor::now);
+                        SteadyClock::nowMillis);
         this.diagnosis = new Diagnosis(parts.host(), parts.knockers());
         var self = context.getSelf();
         this.searches =
                 new DiagnosisQueue(
-                        taken -> self.tell(new Found(taken)), parts.busy(), HealthActor::now);
+                        taken -> self.tell(new Found(taken)), parts.busy(), SteadyClock::nowMillis);
         parts.firewall().accept(() -> self.tell(new Barred()));
         parts.unanswered().accept(() -> self.tell(new Repeated()));
         this.listener =
@@ -248,11 +249,11 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     }
 
     private Behavior<Command> onAnswered(Answered answer) {
-        boolean carried = proofs.of(answer.address(), now()).health() == Health.CARRIES;
-        proofs.answered(answer.address(), now());
+        boolean carried = proofs.of(answer.address(), SteadyClock.nowMillis()).health() == Health.CARRIES;
+        proofs.answered(answer.address(), SteadyClock.nowMillis());
         // A machine that is busy is far from all; and who has no services need not know at once.
         if (!parts.busy().getAsBoolean()
-                && distances.answered(answer.address(), answer.millis(), now())
+                && distances.answered(answer.address(), answer.millis(), SteadyClock.nowMillis())
                 && parts.board().serving().around() != null) {
             probers.values()
                     .forEach(prober -> prober.doubt(new TreeSet<>(Set.of(answer.address()))));
@@ -271,7 +272,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     }
 
     private Behavior<Command> onMissed(Missed miss) {
-        proofs.missed(miss.address(), now());
+        proofs.missed(miss.address(), SteadyClock.nowMillis());
         tellOfConnector(miss.address(), false);
         return this;
     }
@@ -288,7 +289,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
                 new NodeInput.ConnectorSilent(
                         plan.cloud().connector().stream()
                                 .filter(address ->
-                                        proofs.of(address, now()).health() == Health.DEAD)
+                                        proofs.of(address, SteadyClock.nowMillis()).health() == Health.DEAD)
                                 .collect(Collectors.toSet()));
         if (!silent.equals(told)) {
             told = silent;
@@ -304,14 +305,14 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     /** What passed may pass no more, and what did not may. */
     private Behavior<Command> onBarred() {
         reasons.doubt();
-        sizes.doubt(now());
-        connections.doubt(now());
+        sizes.doubt(SteadyClock.nowMillis());
+        connections.doubt(SteadyClock.nowMillis());
         return this;
     }
 
     /** Whom it was for is not told, so TCP is tried with all. */
     private Behavior<Command> onRepeated() {
-        connections.doubt(now());
+        connections.doubt(SteadyClock.nowMillis());
         return this;
     }
 
@@ -383,13 +384,13 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     }
 
     private void searchReasons(Plan current) {
-        var due = reasons.endRound(now());
+        var due = reasons.endRound(SteadyClock.nowMillis());
         if (!due.isEmpty()) {
             searches.want(
                     true,
                     DiagnosisQueue.NEVER,
                     () -> {
-                        reasons.searching(due, now());
+                        reasons.searching(due, SteadyClock.nowMillis());
                         return () -> diagnosis.of(due, current);
                     },
                     this::found);
@@ -411,35 +412,35 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         for (var peer : current.peers().values()) {
             for (var way : ways.of(current, peer)) {
                 if (ways.isOfPods(way)
-                        && proofs.of(way.target(), now()).health() == Health.CARRIES) {
+                        && proofs.of(way.target(), SteadyClock.nowMillis()).health() == Health.CARRIES) {
                     pinged.add(way.target());
                 }
             }
         }
-        var due = connections.due(pinged, now());
+        var due = connections.due(pinged, SteadyClock.nowMillis());
         if (!due.isEmpty()) {
             searches.want(
                     connections.isUrgent(due.getFirst()),
                     connections.triedAt(due.getFirst()),
                     () -> () -> TcpUdpProbe.unanswered(parts.pod(), due),
-                    unanswered -> connections.found(due, unanswered, now()));
+                    unanswered -> connections.found(due, unanswered, SteadyClock.nowMillis()));
         }
     }
 
     /** Looks for packets that are too large, in each tunnel that packets take. */
     private void trySize(Plan current, PeerPlan peer, PeerPath path) {
-        if (sizes.isDue(path, now())) {
+        if (sizes.isDue(path, SteadyClock.nowMillis())) {
             searches.want(
                     false,
                     sizes.triedAt(path),
                     () -> {
-                        sizes.trying(path, now());
+                        sizes.trying(path, SteadyClock.nowMillis());
                         var ofPods =
                                 ways.of(current, peer).stream().filter(ways::isOfPods).toList();
                         return () -> PmtuSearch.of(ways.ofNodes(current, peer), ofPods);
                     },
                     found -> {
-                        if (sizes.found(path, found, now())) {
+                        if (sizes.found(path, found, SteadyClock.nowMillis())) {
                             parts.core()
                                     .accept(
                                             new NodeInput.PathLimited(
@@ -452,9 +453,5 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private Behavior<Command> stop() {
         probers.values().forEach(Prober::close);
         return this;
-    }
-
-    private static long now() {
-        return System.nanoTime() / 1_000_000;
     }
 }

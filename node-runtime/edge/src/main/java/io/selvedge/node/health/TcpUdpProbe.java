@@ -3,6 +3,7 @@
 package io.selvedge.node.health;
 
 import io.selvedge.driver.Commands;
+import io.selvedge.model.EnumNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.health.UnreachablePeer.Kind;
 import java.io.IOException;
@@ -11,7 +12,6 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -91,7 +91,7 @@ final class TcpUdpProbe {
         var unanswered = new HashMap<IpAddress, Kind>();
         for (var address : said.startsWith("tried") ? to : List.<IpAddress>of()) {
             for (var protocol : List.of(Kind.TCP, Kind.UDP)) {
-                if (!answered.contains(protocol.name().toLowerCase(Locale.ROOT) + " " + address)) {
+                if (!answered.contains(EnumNames.lower(protocol) + " " + address)) {
                     unanswered.putIfAbsent(address, protocol);
                 }
             }

@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.metrics;
 
+import static io.selvedge.model.EnumNames.lower;
+
 import io.selvedge.node.status.DnsServerState;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.paths.Health;
@@ -12,7 +14,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.SortedMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -105,7 +106,7 @@ public final class MetricsServer implements AutoCloseable {
         if (health == Health.CARRIES && board.naming() instanceof DnsServerState.Starting) {
             return unavailable("carries, and answers no names yet\n");
         }
-        var word = word(health);
+        var word = lower(health);
         return health == Health.CARRIES
                 ? answer("200 OK", WORDS, word + "\n")
                 : unavailable(word + "\n" + String.join("", reasons()));
@@ -137,12 +138,8 @@ public final class MetricsServer implements AutoCloseable {
         return "tunnel to %s: %s%s\n"
                 .formatted(
                         tunnel.peer(),
-                        word(tunnel.health()),
+                        lower(tunnel.health()),
                         fault == null ? "" : ", " + fault.words());
-    }
-
-    private static String word(Health health) {
-        return health.name().toLowerCase(Locale.ROOT);
     }
 
     @Override

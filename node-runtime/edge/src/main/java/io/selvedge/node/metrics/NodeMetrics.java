@@ -10,11 +10,13 @@ import io.selvedge.dns.server.NameServers;
 import io.selvedge.driver.nft.Drops;
 import io.selvedge.driver.nft.NftCounter;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.EnumNames;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.status.Backlog;
 import io.selvedge.node.status.DnsServerState;
 import io.selvedge.node.status.OperationLedger;
 import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.SteadyClock;
 import io.selvedge.paths.Health;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
@@ -24,7 +26,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.Locale;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -91,7 +92,7 @@ public record NodeMetrics(
         text.family(Metric.TUNNEL_CARRIES);
         tunnels.health().forEach((peer, known) -> text.add(known.health() == Health.CARRIES, peer));
         text.family(Metric.TUNNEL_PROVEN_TIMESTAMP_SECONDS);
-        tunnels.provenAt(Instant.now(), System.nanoTime() / 1_000_000)
+        tunnels.provenAt(Instant.now(), SteadyClock.nowMillis())
                 .forEach((peer, at) -> text.add(seconds(at), peer));
         uplinks(text);
         text.family(Metric.PROBES_TOTAL);
@@ -102,7 +103,7 @@ public record NodeMetrics(
         var uplinks = board.uplinks();
         text.family(Metric.UPLINK);
         uplinks.forEach(
-                each -> text.add(1, each.device(), each.use().name().toLowerCase(Locale.ROOT)));
+                each -> text.add(1, each.device(), EnumNames.lower(each.use())));
         text.family(Metric.UPLINK_USED_BYTES);
         uplinks.forEach(each ->
                 Stream.ofNullable(each.usage())
@@ -238,7 +239,7 @@ public record NodeMetrics(
     /** All that there may be: what is not there now is 0, for alerts take absence for health. */
     private static <K extends Enum<K>> void each(Exposition text, K[] kinds, Map<K, Long> counts) {
         for (var kind : kinds) {
-            var name = kind.name().toLowerCase(Locale.ROOT).replace('_', '-');
+            var name = EnumNames.kebab(kind);
             text.add(counts.getOrDefault(kind, 0L), name);
         }
     }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
+import io.selvedge.node.status.SteadyClock;
 import java.time.InstantSource;
 
 /**
@@ -27,6 +28,6 @@ final class ClockStepDetector {
 
     /** Of a clock that never jumps. */
     private long ahead() {
-        return wall.millis() - System.nanoTime() / 1_000_000;
+        return wall.millis() - SteadyClock.nowMillis();
     }
 }

@@ -14,6 +14,7 @@ import akka.actor.typed.javadsl.TimerScheduler;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
 import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.SteadyClock;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.plan.Plan;
 import java.io.IOException;
@@ -84,7 +85,7 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
         self = context.getSelf();
         keeper =
                 new PathController(
-                        parts, PathsActor::millis, task -> self.tell(new Answered(task)));
+                        parts, SteadyClock::nowMillis, task -> self.tell(new Answered(task)));
         parts.relay().onChange(this::lookSoon);
         if (parts.direct() != null) {
             parts.direct().onChange(this::lookSoon);
@@ -127,7 +128,7 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
     }
 
     private Behavior<Command> onLook() {
-        if (!pace.isDue(millis())) {
+        if (!pace.isDue(SteadyClock.nowMillis())) {
             return this; // It stays due, so nothing asks again before the next tick.
         }
         if (keeper.paths().size() > FEW && !keeper.isComparing() && busy.getAsBoolean()) {
@@ -172,7 +173,7 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
 
     private Behavior<Command> look() {
         due.set(false);
-        long begun = millis();
+        long begun = SteadyClock.nowMillis();
         if (keeper.plan() == null || !pace.isDue(begun)) {
             return this;
         }
@@ -188,7 +189,7 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
         var paths = keeper.paths();
         long standing =
                 paths.values().stream().filter(path -> path.state() == PeerPath.State.UP).count();
-        pace.looked(connector ? standing : 0, begun, millis());
+        pace.looked(connector ? standing : 0, begun, SteadyClock.nowMillis());
         board.leave(new StatusRegistry.Paths(paths, seen && standing == paths.size()));
         return this;
     }
@@ -196,9 +197,5 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
     private Behavior<Command> stop() {
         keeper.close();
         return this;
-    }
-
-    private static long millis() {
-        return System.nanoTime() / 1_000_000;
     }
 }

@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
+import io.selvedge.model.EnumNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.paths.FpingProber.Listener;
 import io.selvedge.node.paths.FpingProber.Use;
 import java.util.EnumMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
@@ -55,7 +55,7 @@ public final class ProbeCounts {
 
     public void forEach(Reader reader) {
         counts.forEach((use, count) -> {
-            var name = use.name().toLowerCase(Locale.ROOT);
+            var name = EnumNames.lower(use);
             reader.read(name, "answered", count.answered().get());
             reader.read(name, "lost", count.lost().get());
         });

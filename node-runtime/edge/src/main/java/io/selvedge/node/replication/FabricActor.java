@@ -75,7 +75,7 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
 
     public sealed interface Command {}
 
-    /** A datagram from a fabric address, and when it came, by {@link #millis}. */
+    /** A datagram from a fabric address, and when it came, by {@link SteadyClock#nowMillis}. */
     record Incoming(IpAddress from, Bytes datagram, long at) implements Command {}
 
     /** What somebody on the LAN announced. */
@@ -283,7 +283,7 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
                                         || !rates.tryTake(from, cost, now)) {
                                     datagrams.shed();
                                 } else if (datagrams.enter(from, datagram.size())) {
-                                    actor.tell(new Incoming(from, datagram, millis()));
+                                    actor.tell(new Incoming(from, datagram, SteadyClock.nowMillis()));
                                 }
                             },
                             board.faults());
@@ -295,7 +295,7 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
         datagrams.leave(in.from(), in.datagram().size());
         traffic.received(in.datagram());
         if (datagrams.isTooLate(
-                Duration.ofMillis(millis() - in.at()),
+                Duration.ofMillis(SteadyClock.nowMillis() - in.at()),
                 () -> SignedDatagram.seemsToOpen(in.datagram()))) {
             return this;
         }
@@ -356,7 +356,7 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
                 case FabricEffect.Reserve(var upTo) -> versions.reserve(upTo);
                 case FabricEffect.Store(var records) -> {
                     file.append(records);
-                    pace.stored(records.size(), millis());
+                    pace.stored(records.size(), SteadyClock.nowMillis());
                     board.faults().clear("records");
                 }
                 case FabricEffect.Forget(var records) -> file.drop(records);
@@ -381,7 +381,7 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
     }
 
     private void believe(View view) {
-        var pause = pace.pause(view.grants().size(), millis());
+        var pause = pace.pause(view.grants().size(), SteadyClock.nowMillis());
         if (pause.isZero()) {
             tell(view);
         } else if (!timers.isTimerActive(Gathered.class)) {
@@ -391,15 +391,11 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
 
     private Behavior<Command> tell(View view) {
         timers.cancel(Gathered.class);
-        pace.told(millis());
+        pace.told(SteadyClock.nowMillis());
         core.accept(new NodeInput.Believed(view));
         lan.believe(view);
         leaveStatus();
         return this;
-    }
-
-    private static long millis() {
-        return System.nanoTime() / 1_000_000;
     }
 
     private void send(IpAddress to, Bytes datagram) {

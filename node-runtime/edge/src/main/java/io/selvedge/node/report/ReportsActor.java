@@ -19,6 +19,7 @@ import io.selvedge.model.Report;
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.SteadyClock;
 import io.selvedge.replication.record.Envelope;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.replication.trust.View;
@@ -128,7 +129,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
                         parts.wall().instant(),
                         parts.nonce(),
                         parts.settings());
-        this.time = new ClockSkewCheck(outbox.time(), millis());
+        this.time = new ClockSkewCheck(outbox.time(), SteadyClock.nowMillis());
         if (found.broken()) {
             parts.board().faults().say(OUTBOX, BROKEN);
         }
@@ -200,9 +201,9 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
         var from = answer.from();
         if (forThisNode && known != null && Gateways.isGateway(known, from.address(), from.key())) {
             int waited = outbox.status().depth();
-            outbox.received(answer.message(), millis());
+            outbox.received(answer.message(), SteadyClock.nowMillis());
             acknowledged |= outbox.status().depth() < waited;
-            time.told(answer.message().now(), millis());
+            time.told(answer.message().now(), SteadyClock.nowMillis());
             write();
             send();
         }
@@ -283,14 +284,14 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
         if (to == null) {
             return;
         }
-        for (var message : outbox.due(millis())) {
+        for (var message : outbox.due(SteadyClock.nowMillis())) {
             var body = ReportMessageCodec.encode(message);
             way.send(to, Envelope.seal(Envelope.Kind.REPORTS, parts.signer(), body));
         }
     }
 
     private void compareClocks() {
-        var wrong = time.fault(now(), millis());
+        var wrong = time.fault(now(), SteadyClock.nowMillis());
         if (wrong == null) {
             parts.board().faults().clear(CLOCK);
         } else {
@@ -312,10 +313,6 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
 
     private Instant now() {
         return parts.wall().instant();
-    }
-
-    private static long millis() {
-        return System.nanoTime() / 1_000_000;
     }
 
     /** Hands what arrived to the actors. */

@@ -16,6 +16,7 @@ import io.selvedge.node.core.NodeEffect;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.status.OperationLedger;
 import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.SteadyClock;
 import io.selvedge.plan.service.ServiceFacts;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -101,7 +102,7 @@ public final class ServicesActor extends AbstractBehavior<ServicesActor.Command>
                                 parts.core(),
                                 parts.names(),
                                 InstantSource.system(),
-                                () -> System.nanoTime() / 1_000_000));
+                                SteadyClock::nowMillis));
     }
 
     public static Behavior<Command> create(Parts parts) {

@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.status;
 
+import static io.selvedge.model.EnumNames.lower;
+
 import io.selvedge.paths.Health;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.ObservedPaths;
@@ -12,7 +14,6 @@ import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -203,9 +204,5 @@ public final class FlightRecorder {
                     .append(each.remotePort());
         }
         return words.toString();
-    }
-
-    private static String lower(Enum<?> value) {
-        return value.name().toLowerCase(Locale.ROOT);
     }
 }

@@ -118,7 +118,7 @@ public final class StatusRegistry {
     private static final Fabric NOTHING =
             new Fabric(null, new TreeMap<>(), false, false, new TreeMap<>(), Gossiped.NOTHING);
 
-    private final FlightRecorder flights = new FlightRecorder(() -> System.nanoTime() / 1_000_000);
+    private final FlightRecorder flights = new FlightRecorder(SteadyClock::nowMillis);
     private final FloodDetector talkers = new FloodDetector(this::tierBeforeHub);
     private final Faults faults = new Faults();
     private final Faults notes = new Faults();

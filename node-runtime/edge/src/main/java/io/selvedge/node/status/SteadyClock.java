@@ -12,6 +12,11 @@ import java.time.InstantSource;
 public enum SteadyClock implements InstantSource {
     CLOCK;
 
+    /** Returns the monotonic time in milliseconds. Only differences between values have meaning. */
+    public static long nowMillis() {
+        return System.nanoTime() / 1_000_000;
+    }
+
     @Override
     public Instant instant() {
         return Instant.EPOCH.plusNanos(System.nanoTime());

@@ -4,6 +4,7 @@ package io.selvedge.node.uplinks;
 
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.file.BoundedFile;
+import io.selvedge.model.EnumNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.paths.IkeProber;
 import io.selvedge.node.paths.UdpIkeProber;
@@ -32,7 +33,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -316,7 +316,7 @@ public final class UplinkController implements AutoCloseable {
                 states.stream()
                         .filter(each -> each.use() != Use.CARRIES && each.use() != Use.STANDBY)
                         .map(each ->
-                                each.device() + " is " + each.use().name().toLowerCase(Locale.ROOT))
+                                each.device() + " is " + EnumNames.lower(each.use()))
                         .collect(Collectors.joining(", "));
         if (chosen == null) {
             board.faults()
