@@ -30,9 +30,6 @@ public record Plan(
         SortedMap<String, Planned<IpsecResource>> direct,
         SortedMap<Subject, PeerPlan> peers,
         CloudPlan cloud) {
-    /** The version of the planning rules; both ends of a pair use the lower one. */
-    public static final int PLANNER_VERSION = 1;
-
     public Plan {
         ip = Collections.unmodifiableSortedMap(ip);
         filter = Collections.unmodifiableSortedMap(filter);

@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.health;
 
+import static io.selvedge.node.status.SteadyClock.nowMillis;
+
 import akka.actor.typed.Behavior;
 import akka.actor.typed.PostStop;
 import akka.actor.typed.PreRestart;
@@ -249,11 +251,11 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     }
 
     private Behavior<Command> onAnswered(Answered answer) {
-        boolean carried = proofs.of(answer.address(), SteadyClock.nowMillis()).health() == Health.CARRIES;
-        proofs.answered(answer.address(), SteadyClock.nowMillis());
+        boolean carried = proofs.of(answer.address(), nowMillis()).health() == Health.CARRIES;
+        proofs.answered(answer.address(), nowMillis());
         // A machine that is busy is far from all; and who has no services need not know at once.
         if (!parts.busy().getAsBoolean()
-                && distances.answered(answer.address(), answer.millis(), SteadyClock.nowMillis())
+                && distances.answered(answer.address(), answer.millis(), nowMillis())
                 && parts.board().serving().around() != null) {
             probers.values()
                     .forEach(prober -> prober.doubt(new TreeSet<>(Set.of(answer.address()))));
@@ -272,7 +274,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     }
 
     private Behavior<Command> onMissed(Missed miss) {
-        proofs.missed(miss.address(), SteadyClock.nowMillis());
+        proofs.missed(miss.address(), nowMillis());
         tellOfConnector(miss.address(), false);
         return this;
     }
@@ -289,7 +291,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
                 new NodeInput.ConnectorSilent(
                         plan.cloud().connector().stream()
                                 .filter(address ->
-                                        proofs.of(address, SteadyClock.nowMillis()).health() == Health.DEAD)
+                                        proofs.of(address, nowMillis()).health() == Health.DEAD)
                                 .collect(Collectors.toSet()));
         if (!silent.equals(told)) {
             told = silent;
@@ -305,14 +307,14 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     /** What passed may pass no more, and what did not may. */
     private Behavior<Command> onBarred() {
         reasons.doubt();
-        sizes.doubt(SteadyClock.nowMillis());
-        connections.doubt(SteadyClock.nowMillis());
+        sizes.doubt(nowMillis());
+        connections.doubt(nowMillis());
         return this;
     }
 
     /** Whom it was for is not told, so TCP is tried with all. */
     private Behavior<Command> onRepeated() {
-        connections.doubt(SteadyClock.nowMillis());
+        connections.doubt(nowMillis());
         return this;
     }
 
@@ -384,13 +386,13 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     }
 
     private void searchReasons(Plan current) {
-        var due = reasons.endRound(SteadyClock.nowMillis());
+        var due = reasons.endRound(nowMillis());
         if (!due.isEmpty()) {
             searches.want(
                     true,
                     DiagnosisQueue.NEVER,
                     () -> {
-                        reasons.searching(due, SteadyClock.nowMillis());
+                        reasons.searching(due, nowMillis());
                         return () -> diagnosis.of(due, current);
                     },
                     this::found);
@@ -412,35 +414,35 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         for (var peer : current.peers().values()) {
             for (var way : ways.of(current, peer)) {
                 if (ways.isOfPods(way)
-                        && proofs.of(way.target(), SteadyClock.nowMillis()).health() == Health.CARRIES) {
+                        && proofs.of(way.target(), nowMillis()).health() == Health.CARRIES) {
                     pinged.add(way.target());
                 }
             }
         }
-        var due = connections.due(pinged, SteadyClock.nowMillis());
+        var due = connections.due(pinged, nowMillis());
         if (!due.isEmpty()) {
             searches.want(
                     connections.isUrgent(due.getFirst()),
                     connections.triedAt(due.getFirst()),
                     () -> () -> TcpUdpProbe.unanswered(parts.pod(), due),
-                    unanswered -> connections.found(due, unanswered, SteadyClock.nowMillis()));
+                    unanswered -> connections.found(due, unanswered, nowMillis()));
         }
     }
 
     /** Looks for packets that are too large, in each tunnel that packets take. */
     private void trySize(Plan current, PeerPlan peer, PeerPath path) {
-        if (sizes.isDue(path, SteadyClock.nowMillis())) {
+        if (sizes.isDue(path, nowMillis())) {
             searches.want(
                     false,
                     sizes.triedAt(path),
                     () -> {
-                        sizes.trying(path, SteadyClock.nowMillis());
+                        sizes.trying(path, nowMillis());
                         var ofPods =
                                 ways.of(current, peer).stream().filter(ways::isOfPods).toList();
                         return () -> PmtuSearch.of(ways.ofNodes(current, peer), ofPods);
                     },
                     found -> {
-                        if (sizes.found(path, found, SteadyClock.nowMillis())) {
+                        if (sizes.found(path, found, nowMillis())) {
                             parts.core()
                                     .accept(
                                             new NodeInput.PathLimited(
