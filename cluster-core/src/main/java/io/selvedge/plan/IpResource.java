@@ -93,8 +93,7 @@ public sealed interface IpResource extends Resource {
      * routes them by that alone: the answer to an echo has its class, but none while its way is
      * looked for.
      */
-    record AnswerRule(IpAddress from, String device, int table, int priority)
-            implements Rule {
+    record AnswerRule(IpAddress from, String device, int table, int priority) implements Rule {
         @Override
         public String key() {
             return "answers from %s dev %s lookup %d priority %d"

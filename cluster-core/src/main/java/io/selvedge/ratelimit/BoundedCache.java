@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.ratelimit;
 
-import java.util.function.Consumer;
 import java.util.LinkedHashMap;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 

@@ -224,7 +224,16 @@ class ExplainerTest {
     }
 
     private void path(String peer, PeerPath.State state, Way way) {
-        paths.put(peer, new PeerPath(peer, state, way, List.of(7L), List.of(8L), NOW - 60_000, PeerPath.Course.PLAIN));
+        paths.put(
+                peer,
+                new PeerPath(
+                        peer,
+                        state,
+                        way,
+                        List.of(7L),
+                        List.of(8L),
+                        NOW - 60_000,
+                        PeerPath.Course.PLAIN));
     }
 
     private void health(String peer, Health is, @Nullable Fault fault) {

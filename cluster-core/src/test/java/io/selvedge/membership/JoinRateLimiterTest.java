@@ -64,7 +64,10 @@ class JoinRateLimiterTest {
     }
 
     private long allowed(String host, int pauses) {
-        long nanos = Duration.ofSeconds(FloodLimits.CLUSTER_JOINS.seconds()).multipliedBy(pauses).toNanos();
+        long nanos =
+                Duration.ofSeconds(FloodLimits.CLUSTER_JOINS.seconds())
+                        .multipliedBy(pauses)
+                        .toNanos();
         return IntStream.range(0, 100)
                 .filter(port -> pace.allows(new Address("akka", "selvedge", host, port), nanos))
                 .count();

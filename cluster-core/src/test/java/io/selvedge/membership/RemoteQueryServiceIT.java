@@ -103,8 +103,7 @@ class RemoteQueryServiceIT {
                 actors.tell(42, ActorRef.noSender());
                 actors.tell("no sender", ActorRef.noSender());
             }
-            await().during(Duration.ofSeconds(1))
-                    .until(() -> log.containing("failure").isEmpty());
+            await().during(Duration.ofSeconds(1)).until(() -> log.containing("failure").isEmpty());
             assertThat(ask(cloud, EDGE1, 10)).isEqualTo("hello");
         } finally {
             supervisorLog.setLevel(level);

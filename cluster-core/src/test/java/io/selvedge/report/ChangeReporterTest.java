@@ -195,7 +195,8 @@ class ChangeReporterTest {
         for (var each : associations) {
             ids.add(each.id());
         }
-        var path = new PeerPath("node2", PeerPath.State.UP, way, ids, ids, 0, PeerPath.Course.PLAIN);
+        var path =
+                new PeerPath("node2", PeerPath.State.UP, way, ids, ids, 0, PeerPath.Course.PLAIN);
         var observed = new ObservedPaths(List.of(), List.of(associations), new TreeSet<>());
         var reports = chronicle.seen(plan, observed, Map.of("node2", path), _ -> dead);
         assertThat(reports).hasSizeLessThan(2);

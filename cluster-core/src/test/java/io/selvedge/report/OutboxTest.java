@@ -119,7 +119,11 @@ class OutboxTest {
             }
             assertThat(sent)
                     .isLessThanOrEqualTo(
-                            FloodLimits.PEAK_SEND.burst() + 1 + (int) millis * FloodLimits.AUTHORITY_PEAK_SEND.tokens() / 1_000);
+                            FloodLimits.PEAK_SEND.burst()
+                                    + 1
+                                    + (int) millis
+                                            * FloodLimits.AUTHORITY_PEAK_SEND.tokens()
+                                            / 1_000);
         }
 
         int allowed = FloodLimits.GOSSIP_SEND.burst() + 60 * FloodLimits.REPORT_SEND.tokens();

@@ -105,8 +105,7 @@ public final class AuditProjections implements ClusterComponent {
                         Optional.of(ProjectionBehavior.stopMessage()));
     }
 
-    Behavior<ProjectionBehavior.Command> projection(
-            ActorSystem<?> system, Source source) {
+    Behavior<ProjectionBehavior.Command> projection(ActorSystem<?> system, Source source) {
         var events =
                 EventSourcedProvider.<Object>eventsByTag(
                         system, JdbcReadJournal.Identifier(), source.tag());

@@ -7,7 +7,6 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Digests;
 import io.selvedge.model.RecordKey;
-import io.selvedge.model.Digests;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;

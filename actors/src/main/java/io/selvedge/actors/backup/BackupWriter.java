@@ -4,7 +4,6 @@ package io.selvedge.actors.backup;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.selvedge.model.Digests;
-import io.selvedge.model.Digests;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.security.MessageDigest;

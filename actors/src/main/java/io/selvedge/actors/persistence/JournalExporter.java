@@ -58,7 +58,10 @@ final class JournalExporter implements Rows {
         long from = ordering;
         var events =
                 Sql.query(
-                        connection, sql, row -> Map.entry(row.getLong("ordering"), event(row)), from);
+                        connection,
+                        sql,
+                        row -> Map.entry(row.getLong("ordering"), event(row)),
+                        from);
         ordering = events.isEmpty() ? from : events.getLast().getKey();
         var tags = tags(from, ordering);
         events.forEach(each -> page.add(tagged(each.getValue(), tags.get(each.getKey()))));

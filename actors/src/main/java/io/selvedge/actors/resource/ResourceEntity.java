@@ -110,8 +110,7 @@ public abstract sealed class ResourceEntity
     /** A loss, until the authority has another epoch for it. */
     @Override
     public List<CommandEnvelope> outstanding(ResourceState state) {
-        return Recovery.behind(cluster, new EntityId(kind, name), state.published())
-                .stream()
+        return Recovery.behind(cluster, new EntityId(kind, name), state.published()).stream()
                 .toList();
     }
 

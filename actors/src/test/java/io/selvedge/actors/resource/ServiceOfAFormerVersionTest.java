@@ -46,7 +46,10 @@ class ServiceOfAFormerVersionTest {
         assertThat(entity.decide(state, new ResourceCommand.Declare(MANDATE, SPEC)).events())
                 .isEmpty();
 
-        state = after(state, new ResourceCommand.Remove(EntityKind.SERVICE, new IntentVersion(1, 2)));
+        state =
+                after(
+                        state,
+                        new ResourceCommand.Remove(EntityKind.SERVICE, new IntentVersion(1, 2)));
         assertThat(shelved(state)).containsExactly(ServiceSpec.gone("shop", "till"));
     }
 

@@ -2,11 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.liveness;
 
+import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PeerSas;
-
-import io.selvedge.model.IpAddress;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.PeerPlan.Daemon;
 import io.selvedge.plan.Plan;
@@ -45,7 +44,8 @@ public final class ProbeSchedule {
     private record Flow(long in, long out, long since) {}
 
     /** The fabric addresses of the peers to ask from now on. */
-    public SortedSet<IpAddress> step(Plan plan, ObservedPaths observed, Set<String> carrying, long now) {
+    public SortedSet<IpAddress> step(
+            Plan plan, ObservedPaths observed, Set<String> carrying, long now) {
         var asked = new TreeSet<IpAddress>();
         unanswered.clear();
         var standing = new HashSet<String>();

@@ -2,12 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.liveness;
 
+import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeProbe;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSas;
 import io.selvedge.paths.ObservedPaths;
-
-import io.selvedge.model.IpAddress;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.PeerPlan.Daemon;
 import io.selvedge.plan.Plan;

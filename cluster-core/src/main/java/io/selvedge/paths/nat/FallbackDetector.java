@@ -2,11 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.nat;
 
-import io.selvedge.paths.IkeProbe;
-import io.selvedge.paths.ObservedPaths;
-
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
+import io.selvedge.paths.IkeProbe;
+import io.selvedge.paths.ObservedPaths;
 import io.selvedge.plan.PeerPlan;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -8,7 +8,6 @@ import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PeerSas;
 import io.selvedge.paths.sa.SaReconciler;
-
 import io.selvedge.plan.AlternatePaths;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;

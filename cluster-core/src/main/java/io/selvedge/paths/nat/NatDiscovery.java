@@ -2,14 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.nat;
 
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.NatMapping;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSas;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PeerSas;
 import io.selvedge.paths.StunResult;
-
-import io.selvedge.model.IpAddress;
-import io.selvedge.model.NatMapping;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
 import java.util.Comparator;
@@ -59,7 +58,8 @@ public final class NatDiscovery {
     }
 
     /** Whom to ask now. */
-    public SortedSet<IpAddress> step(Plan plan, ObservedPaths observed, Set<IpAddress> silent, long now) {
+    public SortedSet<IpAddress> step(
+            Plan plan, ObservedPaths observed, Set<IpAddress> silent, long now) {
         boolean needs =
                 plan.peers().values().stream()
                         .anyMatch(peer ->

@@ -2,12 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.nat;
 
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Subject;
 import io.selvedge.paths.IkeProbe;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PeerSas;
-
-import io.selvedge.model.IpAddress;
-import io.selvedge.model.Subject;
 import io.selvedge.plan.OverTcp;
 import io.selvedge.plan.PeerPlan;
 import java.util.HashMap;
@@ -83,8 +82,7 @@ public final class TcpFallback extends FallbackDetector {
     /** Of several, each in turn while it is in doubt; then the one that was last. */
     private IpAddress address(PeerPlan peer, List<IpAddress> all, long now) {
         var since = suspectSince.get(peer.peer());
-        if (since != null
-                && !isResponsive(new IkeProbe(OverTcp.door(peer), OverTcp.PORT), now)) {
+        if (since != null && !isResponsive(new IkeProbe(OverTcp.door(peer), OverTcp.PORT), now)) {
             turns.put(peer.peer(), (now - since) / TURN_MILLIS);
         }
         return all.get(Math.floorMod(turns.getOrDefault(peer.peer(), 0L), all.size()));

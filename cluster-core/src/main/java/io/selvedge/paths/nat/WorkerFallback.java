@@ -2,12 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.nat;
 
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Subject;
 import io.selvedge.paths.IkeProbe;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PeerSas;
-
-import io.selvedge.model.IpAddress;
-import io.selvedge.model.Subject;
 import io.selvedge.plan.PeerPlan;
 import java.util.HashSet;
 import java.util.List;

@@ -7,7 +7,6 @@ import io.selvedge.paths.IkeSas;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PeerSas;
-
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
 import java.util.ArrayList;

@@ -6,10 +6,9 @@ import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSas;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
-import io.selvedge.paths.liveness.StaleSaDetector;
-
 import io.selvedge.paths.PathAction.Initiate;
 import io.selvedge.paths.PathAction.Terminate;
+import io.selvedge.paths.liveness.StaleSaDetector;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.PeerPlan.Daemon;

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.select;
 
+import io.selvedge.model.IpAddress;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PeerSas;
@@ -9,8 +10,6 @@ import io.selvedge.paths.liveness.ProbeLog;
 import io.selvedge.paths.sa.RetryState;
 import io.selvedge.paths.sa.SaReconciler;
 import io.selvedge.paths.sa.TransitSaManager;
-
-import io.selvedge.model.IpAddress;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
 import java.time.Duration;

@@ -2,6 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.select;
 
+import io.selvedge.model.ActiveConnectors;
+import io.selvedge.model.HoldDown;
+import io.selvedge.model.IpAddress;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PeerSas;
@@ -9,10 +12,6 @@ import io.selvedge.paths.liveness.BlackholeDetector;
 import io.selvedge.paths.liveness.ConnectorWatch;
 import io.selvedge.paths.sa.SaReconciler;
 import io.selvedge.paths.sa.TransitSaManager;
-
-import io.selvedge.model.ActiveConnectors;
-import io.selvedge.model.HoldDown;
-import io.selvedge.model.IpAddress;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
 import java.nio.ByteBuffer;

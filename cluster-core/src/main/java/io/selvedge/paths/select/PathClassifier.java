@@ -6,10 +6,9 @@ import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSas;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PeerPath;
-import io.selvedge.paths.PeerSas;
-
 import io.selvedge.paths.PeerPath.State;
 import io.selvedge.paths.PeerPath.Way;
+import io.selvedge.paths.PeerSas;
 import io.selvedge.plan.OverTcp;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.PeerPlan.Daemon;

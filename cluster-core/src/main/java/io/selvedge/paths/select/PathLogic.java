@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.select;
 
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload;
 import io.selvedge.paths.IkeProbe;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSas;
@@ -10,6 +12,7 @@ import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PathDecision;
 import io.selvedge.paths.PeerPath;
+import io.selvedge.paths.PeerPath.Way;
 import io.selvedge.paths.PeerSas;
 import io.selvedge.paths.StunResult;
 import io.selvedge.paths.liveness.ProbeLog;
@@ -20,11 +23,7 @@ import io.selvedge.paths.nat.NatDiscovery;
 import io.selvedge.paths.nat.TcpFallback;
 import io.selvedge.paths.nat.WorkerFallback;
 import io.selvedge.paths.sa.SaReconciler;
-
-import io.selvedge.model.IpAddress;
-import io.selvedge.model.Payload;
 import io.selvedge.paths.select.PathStateMachine.State;
-import io.selvedge.paths.PeerPath.Way;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.IpResource.PathRoute;
 import io.selvedge.plan.IpResource.ProbeRoute;

@@ -2,13 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.select;
 
+import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PeerSas;
 import io.selvedge.paths.sa.ConnectorHandover;
-
-import io.selvedge.model.IpAddress;
 import io.selvedge.plan.Connectors;
 import io.selvedge.plan.IpsecResource;
 import io.selvedge.plan.PeerPlan;

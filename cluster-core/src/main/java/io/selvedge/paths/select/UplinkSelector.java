@@ -2,9 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.select;
 
-import io.selvedge.paths.IkeProbe;
-
 import io.selvedge.model.HoldDown;
+import io.selvedge.paths.IkeProbe;
 import io.selvedge.plan.Uplink;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

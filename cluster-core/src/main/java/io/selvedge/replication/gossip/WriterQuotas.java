@@ -54,7 +54,8 @@ final class WriterQuotas {
         }
         if (share.bytes() + grows > quota.bytesMax()
                 || (held == null && share.records() >= quota.recordsMax())
-                || (own == null && strangersBytes() + grows > FloodLimits.MAX_UNKNOWN_WRITER_BYTES)) {
+                || (own == null
+                        && strangersBytes() + grows > FloodLimits.MAX_UNKNOWN_WRITER_BYTES)) {
             return Refusal.FULL;
         }
         return rate(writer, own, now).isEmpty(now) ? Refusal.RATE : null;

@@ -276,7 +276,8 @@ class NodeCoreTest {
     /** A look at the paths that found node 2, and nobody else, in a state. */
     private static NodeInput seen(Plan plan, PeerPath.State state) {
         var way = state == PeerPath.State.UP ? PeerPath.Way.RELAY : PeerPath.Way.NONE;
-        var path = new PeerPath("node2", state, way, List.of(), List.of(), 0, PeerPath.Course.PLAIN);
+        var path =
+                new PeerPath("node2", state, way, List.of(), List.of(), 0, PeerPath.Course.PLAIN);
         return new NodeInput.PathsSeen(
                 plan,
                 new ObservedPaths(List.of(), List.of(), new TreeSet<>()),

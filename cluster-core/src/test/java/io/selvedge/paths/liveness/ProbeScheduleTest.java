@@ -2,12 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.liveness;
 
-import io.selvedge.paths.IkeSa;
-import io.selvedge.paths.ObservedPaths;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.IpAddress;
+import io.selvedge.paths.IkeSa;
+import io.selvedge.paths.ObservedPaths;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;

@@ -2,17 +2,16 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.select;
 
+import static io.selvedge.plan.Fabrics.subject;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.model.ActiveConnectors;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.liveness.ConnectorWatch;
 import io.selvedge.paths.liveness.ProbeLog;
 import io.selvedge.paths.sa.ConnectorHandover;
-
-import static io.selvedge.plan.Fabrics.subject;
-import static org.assertj.core.api.Assertions.assertThat;
-
-import io.selvedge.model.ActiveConnectors;
 import io.selvedge.plan.Connectors;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;

@@ -2,15 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.select;
 
+import static io.selvedge.plan.Fabrics.subject;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.liveness.ProbeLog;
 import io.selvedge.paths.liveness.StaleSaDetector;
-
-import static io.selvedge.plan.Fabrics.subject;
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;

@@ -2,16 +2,15 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.select;
 
-import io.selvedge.paths.IkeSa;
-import io.selvedge.paths.ObservedPaths;
-import io.selvedge.paths.PathAction;
-import io.selvedge.paths.liveness.ProbeLog;
-
 import static io.selvedge.plan.Fabrics.subject;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Role;
+import io.selvedge.paths.IkeSa;
+import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.PathAction;
+import io.selvedge.paths.liveness.ProbeLog;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
@@ -153,7 +152,8 @@ class LastWaysTest {
     }
 
     private String relay() {
-        return String.valueOf(Objects.requireNonNull(logic.paths().get(peer(2).name())).course().relay());
+        return String.valueOf(
+                Objects.requireNonNull(logic.paths().get(peer(2).name())).course().relay());
     }
 
     private ObservedPaths seen(Stream<IkeSa> associations) {

@@ -2,23 +2,22 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.select;
 
-import io.selvedge.paths.IkeSa;
-import io.selvedge.paths.ObservedPaths;
-import io.selvedge.paths.PathAction;
-import io.selvedge.paths.PathDecision;
-import io.selvedge.paths.PeerPath;
-import io.selvedge.paths.liveness.ProbeLog;
-import io.selvedge.paths.sa.OrphanSaCleaner;
-import io.selvedge.paths.sa.SaReconciler;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.paths.IkeSa;
+import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PathAction.Initiate;
 import io.selvedge.paths.PathAction.Terminate;
+import io.selvedge.paths.PathDecision;
+import io.selvedge.paths.PeerPath;
 import io.selvedge.paths.PeerPath.State;
 import io.selvedge.paths.PeerPath.Way;
+import io.selvedge.paths.liveness.ProbeLog;
+import io.selvedge.paths.sa.OrphanSaCleaner;
+import io.selvedge.paths.sa.SaReconciler;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;

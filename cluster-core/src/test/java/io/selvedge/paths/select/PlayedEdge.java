@@ -2,15 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.select;
 
+import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PathDecision;
 import io.selvedge.paths.liveness.ProbeLog;
-
-import io.selvedge.model.Cidr;
-import io.selvedge.model.IpAddress;
-import io.selvedge.model.Payload;
 import io.selvedge.plan.Connectors;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;

@@ -2,17 +2,16 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.select;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeProbe;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
+import io.selvedge.paths.PathAction.Terminate;
 import io.selvedge.paths.PathDecision;
 import io.selvedge.paths.liveness.ProbeLog;
-
-import static org.assertj.core.api.Assertions.assertThat;
-
-import io.selvedge.model.IpAddress;
-import io.selvedge.paths.PathAction.Terminate;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;

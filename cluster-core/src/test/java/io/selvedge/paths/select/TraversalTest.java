@@ -2,6 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.select;
 
+import static io.selvedge.plan.Fabrics.subject;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.NatMapping;
+import io.selvedge.model.Payload;
 import io.selvedge.paths.IkeProbe;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.ObservedPaths;
@@ -12,13 +18,6 @@ import io.selvedge.paths.liveness.ProbeLog;
 import io.selvedge.paths.nat.FallbackDetector;
 import io.selvedge.paths.nat.HolePuncher;
 import io.selvedge.paths.nat.NatDiscovery;
-
-import static io.selvedge.plan.Fabrics.subject;
-import static org.assertj.core.api.Assertions.assertThat;
-
-import io.selvedge.model.IpAddress;
-import io.selvedge.model.NatMapping;
-import io.selvedge.model.Payload;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
@@ -220,7 +219,8 @@ class TraversalTest {
         var door = new IkeProbe(OverTcp.door(peer(plan, 0)), OverTcp.PORT);
         var _ = knocked(plan, 0, _ -> false);
 
-        IntStream.range(0, 2 * FallbackDetector.REQUIRED_REPLIES).forEach(_ -> logic.answered(door, 9_500));
+        IntStream.range(0, 2 * FallbackDetector.REQUIRED_REPLIES)
+                .forEach(_ -> logic.answered(door, 9_500));
 
         var nothing = new ObservedPaths(List.of(), List.of(), new TreeSet<>());
         assertThat(logic.step(plan, nothing, 9_600).blocked()).isEmpty();

@@ -2,11 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.select;
 
-import io.selvedge.paths.IkeProbe;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.IpAddress;
+import io.selvedge.paths.IkeProbe;
 import io.selvedge.paths.select.UplinkSelector.Offer;
 import io.selvedge.paths.select.UplinkSelector.Watching;
 import io.selvedge.plan.Uplink;

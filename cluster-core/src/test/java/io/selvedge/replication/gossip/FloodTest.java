@@ -256,7 +256,9 @@ class FloodTest {
                                         Collections.nCopies(1_000, dead)
                                                 .toArray(SignedRecord[]::new)));
 
-        assertThat(flood.get()).filteredOn(Refusal.DEAD::equals).hasSize(FloodLimits.OBSOLETE_RECORDS.burst());
+        assertThat(flood.get())
+                .filteredOn(Refusal.DEAD::equals)
+                .hasSize(FloodLimits.OBSOLETE_RECORDS.burst());
         connector.tick();
         assertThat(flood.get())
                 .filteredOn(Refusal.DEAD::equals)

@@ -75,7 +75,10 @@ class TwoHubsTest {
     @Test
     void aConnectorIsHeardAtItsPaceAndTheAuthorityBeyond() {
         assertThat(taken(1, number -> grant(2, number)))
-                .isBetween((long) FloodLimits.PEAK_SEND.tokens() * SECONDS, FloodLimits.PEAK_SEND.burst() + FloodLimits.GOSSIP_RECEIVE.tokens() * (SECONDS + 1L));
+                .isBetween(
+                        (long) FloodLimits.PEAK_SEND.tokens() * SECONDS,
+                        FloodLimits.PEAK_SEND.burst()
+                                + FloodLimits.GOSSIP_RECEIVE.tokens() * (SECONDS + 1L));
         assertThat(taken(0, number -> grant(2, number))).isEqualTo(100 * SECONDS);
     }
 

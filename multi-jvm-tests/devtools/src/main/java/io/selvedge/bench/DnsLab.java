@@ -216,7 +216,10 @@ record DnsLab(Progress progress) implements Benchmark {
         Await.require(
                 PATIENCE,
                 server + " does not answer",
-                () -> !Dig.from(netns, "@169.254.25.10", "-p", "" + port, name(0)).answers().isEmpty());
+                () ->
+                        !Dig.from(netns, "@169.254.25.10", "-p", "" + port, name(0))
+                                .answers()
+                                .isEmpty());
         var address = new InetSocketAddress(OURS.getAddress(), port);
         return new DnsPerf(netns, names, server, address, ProcessFiles.of(process.pid()));
     }

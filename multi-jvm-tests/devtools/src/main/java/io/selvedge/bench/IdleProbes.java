@@ -107,7 +107,8 @@ record IdleProbes(Path manifests, int times, Progress progress) implements Bench
 
     private static List<Measurement> rates(
             Lab lab, String counter, int peers, String name, String words) {
-        var listed = lab.netns(EDGE).must("nft", "list", "counter", "inet", "selvedge-bench", counter);
+        var listed =
+                lab.netns(EDGE).must("nft", "list", "counter", "inet", "selvedge-bench", counter);
         var counted = COUNTED.matcher(listed).results().findFirst().orElseThrow();
         double packets = Double.parseDouble(counted.group(1)) / peers / WATCHED.toSeconds();
         double bytes = Double.parseDouble(counted.group(2)) / peers / WATCHED.toSeconds();

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.authority.files.RegistrationsFolder;
 import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Lab;

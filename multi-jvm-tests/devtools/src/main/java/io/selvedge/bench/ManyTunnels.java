@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.authority.files.RegistrationsFolder;
 import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.ipsec.Charon;
@@ -108,8 +107,8 @@ record ManyTunnels(Path manifests, SyntheticNodes crowd, boolean workers, Progre
                             "  of the IKE daemons",
                             Unit.SECONDS,
                             daemons(data).stream()
-                                            .mapToLong(
-                                                    each -> ProcessFiles.of(each.pid()).time().toMillis())
+                                            .mapToLong(each ->
+                                                    ProcessFiles.of(each.pid()).time().toMillis())
                                             .sum()
                                     / 1e3),
                     new Measurement(

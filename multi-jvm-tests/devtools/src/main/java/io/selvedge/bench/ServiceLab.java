@@ -105,7 +105,8 @@ record ServiceLab(Progress progress) implements Benchmark {
             var texts = new String(own.readAllBytes(), StandardCharsets.UTF_8).split("---\n", 2);
             Files.writeString(labFile, texts[0].formatted(pods.collect(Collectors.joining(", "))));
             Files.writeString(file, texts[1]);
-            build.lab("up", "--kubernetes", "--no-operator", "-f", String.valueOf(file.getParent()));
+            build.lab(
+                    "up", "--kubernetes", "--no-operator", "-f", String.valueOf(file.getParent()));
             return LabSession.of(Checkout.LAB, progress).open();
         } finally {
             Files.deleteIfExists(file);

@@ -106,7 +106,8 @@ record SyntheticNodes(int size) {
     /** Gives their IKE keys. */
     List<IkeKeys> register() throws IOException {
         var config = LabSession.authorityConfig(Checkout.LAB);
-        var registrations = new RegistrationsFolder(config.resolveSibling("authority/registrations"));
+        var registrations =
+                new RegistrationsFolder(config.resolveSibling("authority/registrations"));
         var random = new SecureRandom();
         var all = Stream.generate(() -> IkeKeys.generate(random)).limit(size).toList();
         for (int i = 0; i < size; i++) {

@@ -94,9 +94,10 @@ record Throughput(Path manifests, Progress progress) implements Benchmark {
         Await.require(
                 PATIENCE,
                 "the filters do not come back",
-                () -> ENDS.stream()
-                        .map(end -> lab.netns(end).must("nft", "list tables"))
-                        .allMatch(tables -> tables.contains("inet selvedge\n")));
+                () ->
+                        ENDS.stream()
+                                .map(end -> lab.netns(end).must("nft", "list tables"))
+                                .allMatch(tables -> tables.contains("inet selvedge\n")));
         Await.pass(
                 Duration.ofSeconds(
                         5)); // What else was flushed is made in this time, and is no part of a

@@ -82,7 +82,9 @@ class CommandsTest {
     @CsvSource({"selvedge, selvedge.txt", "selvedge test, test.txt"})
     void storedHelpEqualsTheProgramsHelp(String command, String name) {
         assertThat(Path.of("src/main/help", name))
-                .as("after a build: ./%s --help > multi-jvm-tests/devtools/src/main/help/%s", command, name)
+                .as(
+                        "after a build: ./%s --help > multi-jvm-tests/devtools/src/main/help/%s",
+                        command, name)
                 .hasContent(run(command + " --help"));
     }
 

@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.selvedge.intent.manifest.IntentTexts;
 import io.selvedge.join.Impostor;
 import io.selvedge.join.InvitationJoin;
 import io.selvedge.join.JoinEndpoint;
 import io.selvedge.join.JoinRefused;
 import io.selvedge.join.TokenJoining;
-import io.selvedge.intent.manifest.IntentTexts;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.pki.IkeKeys;

@@ -22,7 +22,9 @@ public final class Await {
         return until(patience, Await::crowding, condition);
     }
 
-    /** Waits as {@link #until} does, and throws a {@link LabException} with the message on timeout. */
+    /**
+     * Waits as {@link #until} does, and throws a {@link LabException} with the message on timeout.
+     */
     public static void require(Duration timeout, String message, BooleanSupplier condition) {
         if (!until(timeout, condition)) {
             throw new LabException(message);

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
-import io.selvedge.intent.IntentAssembly;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.OutputOption;
+import io.selvedge.intent.IntentAssembly;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.Intent;
 import java.io.IOException;

@@ -82,9 +82,7 @@ public final class ClearTextCounters {
 
     String script(String router) {
         if (router.equals(LabTopology.WAN)) {
-            return "table inet watch {\n\tcounter router { }\n"
-                    + chain("", "router")
-                    + "}\n";
+            return "table inet watch {\n\tcounter router { }\n" + chain("", "router") + "}\n";
         }
         return "table inet watch {\n\tcounter from-lan { }\n\tcounter from-wan { }\n"
                 + chain("iifname \"lan\" ", "from-lan", "iifname \"wan\" ", "from-wan")

@@ -2,16 +2,16 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
+import io.selvedge.apply.ManifestLocation;
+import io.selvedge.apply.ManifestText;
+import io.selvedge.apply.ProposedChange;
+import io.selvedge.cli.support.ExitCode;
 import io.selvedge.intent.Declaration;
 import io.selvedge.intent.Declaration.OfCommunity;
 import io.selvedge.intent.Declaration.OfNode;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.Located;
 import io.selvedge.intent.SourceLocation;
-import io.selvedge.apply.ManifestLocation;
-import io.selvedge.apply.ManifestText;
-import io.selvedge.apply.ProposedChange;
-import io.selvedge.cli.support.ExitCode;
 import io.selvedge.intent.directory.FolderChange;
 import io.selvedge.intent.directory.FolderSnapshot;
 import io.selvedge.intent.manifest.ManifestWriter;

@@ -70,9 +70,17 @@ final class FakeKubelet {
     static void start(LabPaths paths, Lab lab) throws IOException {
         // kubectl reads what it patches, which no kubelet does.
         lab.runKubectl(
-                "create", "clusterrole", "played", "--verb=get", "--resource=nodes/status,pods/status");
+                "create",
+                "clusterrole",
+                "played",
+                "--verb=get",
+                "--resource=nodes/status,pods/status");
         lab.runKubectl(
-                "create", "clusterrolebinding", "played", "--clusterrole=played", "--group=system:nodes");
+                "create",
+                "clusterrolebinding",
+                "played",
+                "--clusterrole=played",
+                "--group=system:nodes");
         var command = new ArrayList<>(List.of("setsid"));
         command.addAll(
                 Jvm.of(FakeKubelet.class.getName(), List.of(paths.base().toString(), paths.lab())));

@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
-import io.selvedge.intent.IntentResult;
 import io.selvedge.enrollment.AuthorityFolder;
 import io.selvedge.enrollment.NodeEnrolment;
 import io.selvedge.enrollment.OfflineAuthority;
 import io.selvedge.enrollment.RootFolder;
+import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.directory.FolderIntent;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;

@@ -323,7 +323,9 @@ public final class Lab {
         return LabKubernetes.of(paths, fabric).kubectl(arguments);
     }
 
-    /** Runs kubectl against the lab's API server and returns its output. Throws if kubectl fails. */
+    /**
+     * Runs kubectl against the lab's API server and returns its output. Throws if kubectl fails.
+     */
     public String runKubectl(String... arguments) {
         return Exec.must(kubectl(List.of(arguments)), "");
     }

@@ -3,10 +3,10 @@
 package io.selvedge.lab;
 
 import io.selvedge.cli.support.ExitCode;
+import io.selvedge.intent.manifest.ManifestObject;
 import io.selvedge.lab.kubernetes.ClusterFolder;
 import io.selvedge.lab.kubernetes.ControlPlaneCommands;
 import io.selvedge.lab.kubernetes.KubernetesPrograms;
-import io.selvedge.intent.manifest.ManifestObject;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

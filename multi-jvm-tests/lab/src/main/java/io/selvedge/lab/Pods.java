@@ -122,7 +122,10 @@ options ndots:5
     /** The address that CNI gave the pod, of IPv4 if it has one; empty before. */
     String address(String pod) {
         var netns = paths.netns(pod).name();
-        var show = List.of("ip", "-n", netns, "-j", "address", "show", "dev", "eth0", "scope", "global");
+        var show =
+                List.of(
+                        "ip", "-n", netns, "-j", "address", "show", "dev", "eth0", "scope",
+                        "global");
         var result = Exec.run(show, "");
         if (result.code() != 0) {
             return "";

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.authority.recovery.AuthorityLocation;
 import io.selvedge.authority.files.AuthoritySettings;
+import io.selvedge.authority.recovery.AuthorityLocation;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.authority.recovery.AuthorityLocation;
 import io.selvedge.authority.recovery.AuthorityRebuilder;
-import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandSummary;
 import io.selvedge.cli.support.ExitCode;

@@ -5,9 +5,9 @@ package io.selvedge.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.authority.files.AuthorityFolders;
 import io.selvedge.authority.Enrolment;
 import io.selvedge.authority.Enrolment.Result.Enrolled;
+import io.selvedge.authority.files.AuthorityFolders;
 import io.selvedge.authority.files.RegistrationsFolder;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.AuthorityFolder;

@@ -5,12 +5,12 @@ package io.selvedge.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.jr.ob.JSON;
-import io.selvedge.intent.Declared;
-import io.selvedge.intent.IntentResult;
 import io.selvedge.apply.DemoPlace;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.intent.manifest.EffectiveIntent;
+import io.selvedge.intent.Declared;
+import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.directory.FolderIntent;
+import io.selvedge.intent.manifest.EffectiveIntent;
 import io.selvedge.intent.manifest.IntentHash;
 import io.selvedge.node.testing.JsonSchemas;
 import io.selvedge.socket.LineServer;

@@ -112,7 +112,8 @@ public final class AuditApi {
                 }
                 case "/v1/resolve" -> {
                     var name = asked.allow("name", "type", "from").required("name");
-                    yield inquire(new Resolve(name, asked.required("type"), asked.optional("from")));
+                    yield inquire(
+                            new Resolve(name, asked.required("type"), asked.optional("from")));
                 }
                 case "/v1/ping" -> {
                     var from = asked.allow("from", "to", "count").required("from");

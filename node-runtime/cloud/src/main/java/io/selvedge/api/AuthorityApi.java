@@ -94,7 +94,9 @@ public final class AuthorityApi implements ClusterComponent {
                         var _ =
                                 system.scheduler()
                                         .scheduleOnce(
-                                                AGAIN, () -> moveIn(system), system.executionContext());
+                                                AGAIN,
+                                                () -> moveIn(system),
+                                                system.executionContext());
                     }
                 });
     }

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.apply;
 
-import io.selvedge.intent.Declaration;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
+import io.selvedge.intent.Declaration;
 import io.selvedge.intent.directory.FolderChange;
 import io.selvedge.intent.directory.FolderSnapshot;
 import java.util.ArrayList;

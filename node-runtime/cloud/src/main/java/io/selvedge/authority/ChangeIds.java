@@ -23,7 +23,8 @@ final class ChangeIds {
             last = wanted;
         } else if (!keys.equals(this.keys)) {
             var digest =
-                    Digests.sha256().digest((last + keys.keySet()).getBytes(StandardCharsets.UTF_8));
+                    Digests.sha256()
+                            .digest((last + keys.keySet()).getBytes(StandardCharsets.UTF_8));
             last = HexFormat.of().formatHex(digest, 0, 8);
         }
         this.wanted = wanted;

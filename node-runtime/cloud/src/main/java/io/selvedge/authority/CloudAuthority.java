@@ -2,9 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
-import io.selvedge.authority.files.AuthorityFolders;
-import io.selvedge.authority.files.RecordKeyFile;
-
 import io.selvedge.actors.audit.AuditProjections;
 import io.selvedge.actors.audit.JdbcAuditTrail;
 import io.selvedge.actors.authority.EntityCores;
@@ -16,10 +13,12 @@ import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.api.AuditApi;
 import io.selvedge.api.AuthorityApi;
 import io.selvedge.api.LiveStatus;
+import io.selvedge.authority.files.AuthorityFolders;
+import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.bootstrap.Bootstrap;
 import io.selvedge.bootstrap.CloudPeers;
-import io.selvedge.kube.status.KubernetesStatus;
 import io.selvedge.intent.kubernetes.ObjectListener;
+import io.selvedge.kube.status.KubernetesStatus;
 import io.selvedge.membership.ClusterComponent;
 import io.selvedge.membership.CurrentTls;
 import io.selvedge.membership.TlsStores;

@@ -2,12 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
-import io.selvedge.authority.files.AuthorityFolders;
-import io.selvedge.authority.files.RegistrationsFolder;
-
 import io.selvedge.actors.authority.EntityCores;
 import io.selvedge.actors.behavior.Entities;
 import io.selvedge.actors.behavior.IntentReconciler;
+import io.selvedge.authority.files.AuthorityFolders;
+import io.selvedge.authority.files.RegistrationsFolder;
 import io.selvedge.intent.Declaration;
 import io.selvedge.intent.Declared;
 import io.selvedge.intent.ImmutableFields;
@@ -17,14 +16,14 @@ import io.selvedge.intent.LastGood;
 import io.selvedge.intent.LastGood.KeptObject;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.ReservedCidrs;
-import io.selvedge.kube.status.KubernetesStatus;
+import io.selvedge.intent.directory.FolderIntentSource;
+import io.selvedge.intent.directory.FolderWatch;
 import io.selvedge.intent.kubernetes.ClusterVersionFile;
 import io.selvedge.intent.kubernetes.KubernetesIntentSource;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.intent.manifest.EffectiveIntent;
-import io.selvedge.intent.directory.FolderIntentSource;
-import io.selvedge.intent.directory.FolderWatch;
 import io.selvedge.intent.manifest.HostResolver;
+import io.selvedge.kube.status.KubernetesStatus;
 import io.selvedge.model.Intent;
 import io.selvedge.node.RecordLookup;
 import io.selvedge.replication.record.SignedRecord;

@@ -3,8 +3,8 @@
 package io.selvedge.cloud;
 
 import com.typesafe.config.Config;
-import io.selvedge.authority.files.AuthoritySettings;
 import io.selvedge.authority.CloudAuthority;
+import io.selvedge.authority.files.AuthoritySettings;
 import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.bootstrap.CloudPeers;
 import io.selvedge.enrollment.AuthorityFolder;

@@ -2,13 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.cloud;
 
+import io.selvedge.actors.allocation.NodeKeys;
+import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.CloudAuthority;
 import io.selvedge.authority.files.AuthorityFolders;
 import io.selvedge.authority.files.RegisteredNode;
 import io.selvedge.authority.files.RegistrationsFolder;
-
-import io.selvedge.actors.allocation.NodeKeys;
-import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.membership.ClusterSettings;
 import io.selvedge.model.RecordType;

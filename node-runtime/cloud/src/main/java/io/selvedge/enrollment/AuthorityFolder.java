@@ -3,18 +3,18 @@
 package io.selvedge.enrollment;
 
 import io.selvedge.authority.files.AuthorityFolders;
-import io.selvedge.authority.recovery.AuthorityRebuilder;
 import io.selvedge.authority.files.OfflineRoot;
 import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.authority.files.RegisteredNode;
 import io.selvedge.authority.files.RegistrationsFolder;
+import io.selvedge.authority.recovery.AuthorityRebuilder;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.disk.SecretFolder;
 import io.selvedge.file.BoundedFile;
 import io.selvedge.file.SecretFile;
-import io.selvedge.join.NodeFolder;
 import io.selvedge.intent.manifest.EffectiveIntent;
 import io.selvedge.intent.manifest.HostResolver;
+import io.selvedge.join.NodeFolder;
 import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;

@@ -3,8 +3,8 @@
 package io.selvedge.enrollment;
 
 import io.selvedge.actors.allocation.NodeKeys;
-import io.selvedge.authority.files.AuthorityFolders;
 import io.selvedge.authority.Enrolment;
+import io.selvedge.authority.files.AuthorityFolders;
 import io.selvedge.authority.files.RegistrationsFolder;
 import io.selvedge.join.NodeFolder;
 import io.selvedge.model.Payload.NodeGrant;

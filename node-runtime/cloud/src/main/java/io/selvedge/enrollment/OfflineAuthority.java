@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
-import io.selvedge.intent.ManifestError;
 import io.selvedge.actors.persistence.JournalException;
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.authority.files.AuthorityFolders;
 import io.selvedge.authority.Enrolment;
 import io.selvedge.authority.Enrolment.Result;
+import io.selvedge.authority.files.AuthorityFolders;
+import io.selvedge.intent.ManifestError;
 import io.selvedge.model.Cidr;
 import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;

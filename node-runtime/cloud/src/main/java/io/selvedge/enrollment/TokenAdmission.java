@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
+import io.selvedge.intent.manifest.NodeManifest;
 import io.selvedge.join.JoinRefused;
 import io.selvedge.join.JoinRequest;
-import io.selvedge.intent.manifest.NodeManifest;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Role;
 import java.io.IOException;

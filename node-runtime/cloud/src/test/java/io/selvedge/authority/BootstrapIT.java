@@ -127,7 +127,13 @@ class BootstrapIT {
             var stores = Keys.stores(issuer, node, Files.createTempDirectory(folder, "stores"));
             var api =
                     new CloudAuthority.Api(
-                            node, PORT + 1, stores, _ -> true, Map::of, _ -> "{\"status\":503}", (_, _) -> {});
+                            node,
+                            PORT + 1,
+                            stores,
+                            _ -> true,
+                            Map::of,
+                            _ -> "{\"status\":503}",
+                            (_, _) -> {});
             var parts =
                     new CloudAuthority.Parts(
                             "beijing",

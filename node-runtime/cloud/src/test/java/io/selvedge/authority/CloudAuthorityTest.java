@@ -2,9 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
-import io.selvedge.authority.files.AuthorityFolders;
-import io.selvedge.authority.files.RegistrationsFolder;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -12,6 +9,8 @@ import static org.awaitility.Awaitility.await;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.api.Story;
 import io.selvedge.authority.Enrolment.Result.Enrolled;
+import io.selvedge.authority.files.AuthorityFolders;
+import io.selvedge.authority.files.RegistrationsFolder;
 import io.selvedge.membership.AkkaClusterManager;
 import io.selvedge.membership.ClusterComponent;
 import io.selvedge.membership.ClusterSettings;

@@ -2,13 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
-import io.selvedge.authority.files.AuthorityFolders;
-
 import akka.actor.ActorSystem;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.api.Story;
+import io.selvedge.authority.files.AuthorityFolders;
 import io.selvedge.bootstrap.CloudPeers;
 import io.selvedge.membership.AkkaClusterManager;
 import io.selvedge.membership.ClusterComponent;

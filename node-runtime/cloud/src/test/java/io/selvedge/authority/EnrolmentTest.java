@@ -2,14 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
-import io.selvedge.authority.files.AuthorityFolders;
-import io.selvedge.authority.files.RecordKeyFile;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.Enrolment.Result.Enrolled;
+import io.selvedge.authority.files.AuthorityFolders;
+import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.node.store.RecordBundleFile;

@@ -3,7 +3,6 @@
 package io.selvedge.authority;
 
 import io.selvedge.authority.files.AuthorityFolders;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,11 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
-import io.selvedge.authority.files.OfflineRoot;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.selvedge.authority.files.OfflineRoot;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Payload.NodeGrant;

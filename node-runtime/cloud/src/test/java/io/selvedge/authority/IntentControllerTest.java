@@ -2,25 +2,24 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
-import io.selvedge.authority.files.AuthorityFolders;
-import io.selvedge.authority.files.RecordKeyFile;
-import io.selvedge.authority.files.RegistrationsFolder;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.actors.authority.EntityCores;
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.actors.behavior.LocalEntities;
-import io.selvedge.intent.Declared;
-import io.selvedge.intent.IntentResult;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalModeCheck;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.Enrolment.Result.Enrolled;
+import io.selvedge.authority.files.AuthorityFolders;
+import io.selvedge.authority.files.RecordKeyFile;
+import io.selvedge.authority.files.RegistrationsFolder;
+import io.selvedge.intent.Declared;
+import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.directory.FolderIntent;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.intent.manifest.EffectiveIntent;
-import io.selvedge.intent.directory.FolderIntent;
 import io.selvedge.intent.manifest.IntentHash;
 import io.selvedge.model.RecordType;
 import io.selvedge.replication.record.SignedRecord;

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.intent.IntentResult;
-import io.selvedge.join.JoinRefused;
-import io.selvedge.join.JoinRequest;
 import io.selvedge.intent.directory.FolderIntent;
 import io.selvedge.intent.manifest.IntentTexts;
+import io.selvedge.join.JoinRefused;
+import io.selvedge.join.JoinRequest;
 import io.selvedge.model.Bytes;
 import io.selvedge.pki.RecordKeys;
 import java.io.IOException;

@@ -2,11 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node;
 
-import io.selvedge.node.diagnostics.FlightRecordWriter;
-import io.selvedge.node.diagnostics.NodeStatus;
-import io.selvedge.node.install.DataFormat;
-import io.selvedge.node.install.FormerSysctls;
-
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.javadsl.Behaviors;
@@ -25,7 +20,11 @@ import io.selvedge.membership.EdgeSerializerConfig;
 import io.selvedge.membership.Mailboxes;
 import io.selvedge.node.core.NodeCore;
 import io.selvedge.node.core.NodeInput;
+import io.selvedge.node.diagnostics.FlightRecordWriter;
+import io.selvedge.node.diagnostics.NodeStatus;
 import io.selvedge.node.dns.DnsController;
+import io.selvedge.node.install.DataFormat;
+import io.selvedge.node.install.FormerSysctls;
 import io.selvedge.node.metrics.MetricsServer;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.paths.ProbeRate;

@@ -2,9 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node;
 
-import io.selvedge.node.cluster.PeerRecoveryListener;
-import io.selvedge.node.status.ConfigFaults;
-
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import io.selvedge.driver.Commands;
@@ -22,6 +19,7 @@ import io.selvedge.driver.nft.NftQuotaAlarm;
 import io.selvedge.driver.nft.TunnelPolicer;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Report;
+import io.selvedge.node.cluster.PeerRecoveryListener;
 import io.selvedge.node.core.NodeEffect;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.dns.DnsController;
@@ -44,6 +42,7 @@ import io.selvedge.node.services.ServicesActor;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.ChangeTimes;
+import io.selvedge.node.status.ConfigFaults;
 import io.selvedge.node.status.OperationLedger;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.SteadyClock;
@@ -136,9 +135,7 @@ record NodeWiring(
                         board.flights(),
                         identity.grant().isConnector() ? core.andThen(brake()) : core,
                         probers(Use.PATH, alertness),
-                        probers(
-                                Use.CONNECTOR,
-                                new ProbeRate(SteadyClock::nowMillis, () -> false)),
+                        probers(Use.CONNECTOR, new ProbeRate(SteadyClock::nowMillis, () -> false)),
                         UdpIkeProber::new,
                         reflected ->
                                 new HostTraversal(settings.stunPort(), reflected, board.faults()),
@@ -176,9 +173,7 @@ record NodeWiring(
                                         near ? Use.NEAR : Use.HEALTH,
                                         probes.counting(Use.HEALTH, listener),
                                         near
-                                                ? new ProbeRate(
-                                                        SteadyClock::nowMillis,
-                                                        () -> false)
+                                                ? new ProbeRate(SteadyClock::nowMillis, () -> false)
                                                 : alertness),
                         UdpIkeProber::new,
                         kernel::onForeignRule,

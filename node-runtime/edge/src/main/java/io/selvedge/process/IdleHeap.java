@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.process;
 
-
 /**
  * Gives memory back that the heap holds and no longer needs. The serial collector cleans the old
  * generation, and shrinks it, only when that is full: a node would keep for ever what its start, or

@@ -2,11 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.node;
 
-import io.selvedge.node.diagnostics.NodeStatus;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.ipsec.Esp;
+import io.selvedge.node.diagnostics.NodeStatus;
 import io.selvedge.node.metrics.MetricsServer;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.settings.NodeSettings;

@@ -48,11 +48,9 @@ public final class ScenarioGenerator {
         places();
         groups();
         addEvents(
-                12,
-                at -> new ScenarioEvent.Joins(at, random.nextInt(communities.size()), edge()));
+                12, at -> new ScenarioEvent.Joins(at, random.nextInt(communities.size()), edge()));
         addEvents(
-                4,
-                at -> new ScenarioEvent.Leaves(at, random.nextInt(communities.size()), edge()));
+                4, at -> new ScenarioEvent.Leaves(at, random.nextInt(communities.size()), edge()));
         var links = new LinkFaults(0, 1 + random.nextInt(60), 1 + random.nextInt(40), 0, 0, 0, 0);
         ranges();
         return new Scenario(seed, sites, members, communities, links, acts, until, 0);
@@ -321,9 +319,10 @@ public final class ScenarioGenerator {
             addEvents(8, _ -> new ScenarioEvent.PodStarts(0, node(), random.nextInt(3)));
             addEvents(
                     10,
-                    at -> random.nextInt(3) == 0
-                            ? new ScenarioEvent.PodEnds(at, node(), random.nextInt(3))
-                            : new ScenarioEvent.PodStarts(at, node(), random.nextInt(3)));
+                    at ->
+                            random.nextInt(3) == 0
+                                    ? new ScenarioEvent.PodEnds(at, node(), random.nextInt(3))
+                                    : new ScenarioEvent.PodStarts(at, node(), random.nextInt(3)));
         }
     }
 

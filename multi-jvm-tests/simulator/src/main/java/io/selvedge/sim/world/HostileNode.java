@@ -80,7 +80,8 @@ final class HostileNode {
                 var all = new TreeSet<Subject>();
                 world.nodes().forEach(each -> all.add(each.subject()));
                 var subject = new Subject(SimAuthority.CLUSTER, "community:c0");
-                yield List.of(sign(node, subject, new Scope.OfCommunity("c0"), new Community("c0", all)));
+                yield List.of(
+                        sign(node, subject, new Scope.OfCommunity("c0"), new Community("c0", all)));
             }
             case FOREIGN_ENDPOINT ->
                     List.of(sign(node, victim.subject(), version(), endpoint("203.0.113.9")));

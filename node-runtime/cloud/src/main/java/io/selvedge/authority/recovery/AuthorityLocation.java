@@ -2,9 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority.recovery;
 
-import io.selvedge.authority.files.AuthorityFolders;
-import io.selvedge.authority.files.RecordKeyFile;
-
 import akka.actor.ActorSystem;
 import io.selvedge.actors.backup.BackupHead;
 import io.selvedge.actors.backup.Rows;
@@ -15,6 +12,8 @@ import io.selvedge.actors.persistence.JournalRows;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.actors.serialization.EventRows;
 import io.selvedge.actors.serialization.NewEpoch;
+import io.selvedge.authority.files.AuthorityFolders;
+import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.model.RecordKey;
 import io.selvedge.pki.RecordKeys;
 import io.selvedge.replication.record.SignedRecord;

@@ -3,7 +3,6 @@
 package io.selvedge.authority.recovery;
 
 import io.selvedge.authority.files.AuthorityFolders;
-
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.file.BoundedFile;
 import io.selvedge.file.SecretFile;

@@ -2,10 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.directory;
 
-import io.selvedge.intent.manifest.YamlField;
-
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.file.BoundedFile;
+import io.selvedge.intent.manifest.YamlField;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

@@ -3,7 +3,6 @@
 package io.selvedge.intent.directory;
 
 import io.selvedge.intent.manifest.YamlField;
-
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.model.Digests;
 import io.selvedge.intent.LastGood;
+import io.selvedge.model.Digests;
 
 /**
  * A name for what is wanted, so that one who changes manifests can tell when an authority took

@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
+import io.selvedge.disk.AtomicFile;
+import io.selvedge.file.SecretFile;
 import io.selvedge.intent.LastGood;
 import io.selvedge.intent.LastGood.KeptObject;
 import io.selvedge.intent.Located;
-import io.selvedge.disk.AtomicFile;
-import io.selvedge.file.SecretFile;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
 import java.nio.file.Files;

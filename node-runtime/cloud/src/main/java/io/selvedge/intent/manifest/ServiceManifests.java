@@ -264,8 +264,7 @@ final class ServiceManifests {
         var condition =
                 conditions == null || conditions.flag("ready", true)
                         ? Condition.READY
-                        : conditions.flag("serving", true)
-                                        && conditions.flag("terminating", false)
+                        : conditions.flag("serving", true) && conditions.flag("terminating", false)
                                 ? Condition.DRAINING
                                 : Condition.UNREADY;
         var hints = endpoint.find("hints");

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.operator;
 
+import io.selvedge.kube.client.ApiAccess;
 import io.selvedge.kube.model.AgentRollingUpdate;
 import io.selvedge.kube.model.ClusterFacts;
 import io.selvedge.kube.model.ClusterFacts.NodeFacts;
@@ -10,7 +11,6 @@ import io.selvedge.kube.model.LiveObjects;
 import io.selvedge.kube.model.OperatorPlan;
 import io.selvedge.kube.resource.ResourceLoop;
 import io.selvedge.kube.status.NodePollResult;
-import io.selvedge.kube.client.ApiAccess;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.NodeGrant;
 import java.io.IOException;

@@ -3,11 +3,11 @@
 package io.selvedge.kube.resource;
 
 import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.selvedge.kube.client.ApiAccess;
 import io.selvedge.kube.model.ApiWrite;
 import io.selvedge.kube.model.ClusterFacts;
 import io.selvedge.kube.model.LiveObjects;
 import io.selvedge.kube.model.OperatorPlan;
-import io.selvedge.kube.client.ApiAccess;
 import io.selvedge.model.Backoff;
 import java.io.IOException;
 import java.time.Duration;

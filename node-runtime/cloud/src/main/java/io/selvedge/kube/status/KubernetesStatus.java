@@ -80,8 +80,7 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
      * @param seen when nodes last answered a probe, by name
      */
     public record Nodes(
-            Function<DiagnosticsRequest, String> inquiry,
-            Supplier<Map<String, Instant>> seen) {}
+            Function<DiagnosticsRequest, String> inquiry, Supplier<Map<String, Instant>> seen) {}
 
     private KubernetesStatus(ApiAccess access, Nodes nodes) {
         this.access = access;

@@ -2,14 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.directory;
 
-import io.selvedge.intent.manifest.IntentSourceContract;
-import io.selvedge.intent.manifest.IntentTexts;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.intent.Declared;
 import io.selvedge.intent.IntentSource;
+import io.selvedge.intent.manifest.IntentSourceContract;
+import io.selvedge.intent.manifest.IntentTexts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -2,14 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.directory;
 
-import io.selvedge.intent.manifest.ManifestObject;
-import io.selvedge.intent.manifest.YamlField;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.ManifestError;
+import io.selvedge.intent.manifest.ManifestObject;
+import io.selvedge.intent.manifest.YamlField;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.CommunityIntent;

@@ -2,12 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.directory.FolderIntent;
-import io.selvedge.intent.directory.FolderIntentTest;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.directory.FolderIntent;
+import io.selvedge.intent.directory.FolderIntentTest;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -240,7 +240,8 @@ class FilterNetnsIT {
                 .as("a tunnel that is only busy, behind the same NAT")
                 .isZero();
         assertThat(brake.slowed()).containsExactly(IpAddress.parse("100.71.0.12"));
-        assertThat(brakedAfter("AAAA")).isBetween(1L, 3_000L - FloodLimits.POLICED_PACKETS.tokens());
+        assertThat(brakedAfter("AAAA"))
+                .isBetween(1L, 3_000L - FloodLimits.POLICED_PACKETS.tokens());
 
         brake.look(busyTunnels(3), TunnelPolicer.CALM_MILLIS);
         assertThat(node.exec("nft list tables")).contains(TunnelPolicer.TABLE);

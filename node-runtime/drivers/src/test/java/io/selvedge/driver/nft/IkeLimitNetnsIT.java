@@ -61,7 +61,8 @@ class IkeLimitNetnsIT {
         var answers = ike(exchange, RESPONSE, SIGNED);
         var requests = ike(exchange, REQUEST, SIGNED);
         heard(port, NEIGHBOUR, limit.rate.burst(), answers);
-        assertThat(heard(port, HASTY, 3 * limit.rate.burst(), answers)).isEqualTo(3 * limit.rate.burst());
+        assertThat(heard(port, HASTY, 3 * limit.rate.burst(), answers))
+                .isEqualTo(3 * limit.rate.burst());
 
         assertThat(heard(HASTY, port, 5, requests)).isZero();
         assertThat(heard(NEIGHBOUR, port, 5, requests)).isEqualTo(5);

@@ -70,7 +70,8 @@ public sealed interface DiagnosticsRequest {
             case "explain/3" -> new Explain(words.get(1), words.get(2), parseTimeout(last));
             case "checks/0", "checks/1" -> new Checks(arguments == 0 ? null : parseTimeout(last));
             case "convergence/0", "convergence/1" -> new Convergence(arguments == 0 ? null : last);
-            case "service/1", "service/2" -> new Service(words.get(1), arguments == 1 ? null : last);
+            case "service/1", "service/2" ->
+                    new Service(words.get(1), arguments == 1 ? null : last);
             case "resolve/2" -> new Resolve(words.get(1), last, null);
             case "resolve/3" -> new Resolve(words.get(1), words.get(2), last);
             case "queries/1" -> new Queries(parseQueryNumber(last));
@@ -82,7 +83,8 @@ public sealed interface DiagnosticsRequest {
     /**
      * Parses a timeout in milliseconds, and returns null for null.
      *
-     * @throws IllegalArgumentException unless the text is a number up to {@link #MAX_TIMEOUT_MILLIS}
+     * @throws IllegalArgumentException unless the text is a number up to {@link
+     *     #MAX_TIMEOUT_MILLIS}
      */
     static @Nullable Duration parseTimeout(@Nullable String millis) {
         if (millis == null) {
@@ -90,7 +92,8 @@ public sealed interface DiagnosticsRequest {
         }
         if (!millis.matches("\\d{1,9}") || Integer.parseInt(millis) > MAX_TIMEOUT_MILLIS) {
             throw new IllegalArgumentException(
-                    "within is '%s', not 0 to %d milliseconds".formatted(millis, MAX_TIMEOUT_MILLIS));
+                    "within is '%s', not 0 to %d milliseconds"
+                            .formatted(millis, MAX_TIMEOUT_MILLIS));
         }
         return Duration.ofMillis(Integer.parseInt(millis));
     }
@@ -98,7 +101,8 @@ public sealed interface DiagnosticsRequest {
     /**
      * Parses the number of echo requests of a {@link Ping}.
      *
-     * @throws IllegalArgumentException unless the text is a number from 1 to {@link #MAX_PING_COUNT}
+     * @throws IllegalArgumentException unless the text is a number from 1 to {@link
+     *     #MAX_PING_COUNT}
      */
     static int parseCount(String count) {
         if (!count.matches("[1-9]\\d?") || Integer.parseInt(count) > MAX_PING_COUNT) {

@@ -165,9 +165,12 @@ public final class DiagnosticsService {
             case Path(var to) ->
                     to.equals(self.toString()) ? "" : json(pairs.own(decided, to).fields());
             case Check(var revision) ->
-                    json(NodeCheckResult.own(name(decided, self), board, decided, revision).fields());
+                    json(
+                            NodeCheckResult.own(name(decided, self), board, decided, revision)
+                                    .fields());
             case Applied() -> json(ApplyTimes.own(board).fields(System.nanoTime()));
-            case FlightRecord() -> FlightRecordWriter.answer(board.flights().of(name(decided, who)));
+            case FlightRecord() ->
+                    FlightRecordWriter.answer(board.flights().of(name(decided, who)));
             case Endpoints(var service) ->
                     json(ServiceDiagnostics.own(board, decided.view(), service));
             case Lookup(var name, var type) -> json(viewpoints.resolved(decided, name, type));

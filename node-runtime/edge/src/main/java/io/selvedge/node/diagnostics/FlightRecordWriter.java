@@ -75,7 +75,10 @@ public final class FlightRecordWriter {
         this.pause = pause;
     }
 
-    /** What a node answers to {@link PeerRequest.FlightRecord}: ages, so that no two clocks have to agree. */
+    /**
+     * What a node answers to {@link PeerRequest.FlightRecord}: ages, so that no two clocks have to
+     * agree.
+     */
     static String answer(List<FlightRecorder.Note> notes) {
         return notes.stream()
                 .map(note -> note.age() + " " + note.says().replace('\n', ' '))

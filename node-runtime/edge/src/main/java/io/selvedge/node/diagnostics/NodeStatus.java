@@ -5,7 +5,6 @@ package io.selvedge.node.diagnostics;
 import static io.selvedge.model.EnumNames.kebab;
 import static io.selvedge.model.EnumNames.lower;
 
-import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.driver.ipsec.Esp;
 import io.selvedge.driver.nft.Drops;
 import io.selvedge.membership.AkkaClusterManager;

@@ -20,7 +20,9 @@ final class QueryDeadline {
     private final long nanos;
     private final TreeSet<String> awaited = new TreeSet<>();
 
-    /** Starts the deadline now. Without a timeout, only the timeouts of the single queries apply. */
+    /**
+     * Starts the deadline now. Without a timeout, only the timeouts of the single queries apply.
+     */
     QueryDeadline(@Nullable Duration timeout) {
         this.nanos = timeout == null ? TimeUnit.DAYS.toNanos(1) : timeout.toNanos();
     }

@@ -102,8 +102,7 @@ public record NodeMetrics(
     private void uplinks(Exposition text) {
         var uplinks = board.uplinks();
         text.family(Metric.UPLINK);
-        uplinks.forEach(
-                each -> text.add(1, each.device(), EnumNames.lower(each.use())));
+        uplinks.forEach(each -> text.add(1, each.device(), EnumNames.lower(each.use())));
         text.family(Metric.UPLINK_USED_BYTES);
         uplinks.forEach(each ->
                 Stream.ofNullable(each.usage())

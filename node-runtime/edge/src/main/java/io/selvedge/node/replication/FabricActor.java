@@ -283,7 +283,8 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
                                         || !rates.tryTake(from, cost, now)) {
                                     datagrams.shed();
                                 } else if (datagrams.enter(from, datagram.size())) {
-                                    actor.tell(new Incoming(from, datagram, SteadyClock.nowMillis()));
+                                    actor.tell(
+                                            new Incoming(from, datagram, SteadyClock.nowMillis()));
                                 }
                             },
                             board.faults());

@@ -157,7 +157,8 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
         }
 
         Backlog backlog() {
-            return new Backlog(FloodLimits.MAX_QUEUED_REPORTS - places.availablePermits(), shed.get());
+            return new Backlog(
+                    FloodLimits.MAX_QUEUED_REPORTS - places.availablePermits(), shed.get());
         }
     }
 }

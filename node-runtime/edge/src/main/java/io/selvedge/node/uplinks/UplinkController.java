@@ -315,8 +315,7 @@ public final class UplinkController implements AutoCloseable {
         var amiss =
                 states.stream()
                         .filter(each -> each.use() != Use.CARRIES && each.use() != Use.STANDBY)
-                        .map(each ->
-                                each.device() + " is " + EnumNames.lower(each.use()))
+                        .map(each -> each.device() + " is " + EnumNames.lower(each.use()))
                         .collect(Collectors.joining(", "));
         if (chosen == null) {
             board.faults()

@@ -74,7 +74,13 @@ class ClusterJoinGateTest {
     private static Paths paths(int since, boolean complete) {
         var path =
                 new PeerPath(
-                        "edge1", PeerPath.State.UP, PeerPath.Way.LAN, List.of(), List.of(), since, PeerPath.Course.PLAIN);
+                        "edge1",
+                        PeerPath.State.UP,
+                        PeerPath.Way.LAN,
+                        List.of(),
+                        List.of(),
+                        since,
+                        PeerPath.Course.PLAIN);
         return new Paths(new TreeMap<>(Map.of("edge1", path)), complete);
     }
 }

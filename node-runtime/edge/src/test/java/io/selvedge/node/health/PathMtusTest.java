@@ -12,7 +12,14 @@ import org.junit.jupiter.api.Test;
 /** N11: when full packets are tried, and what follows from it. */
 class PathMtusTest {
     private static final PeerPath PATH =
-            new PeerPath("edge2", PeerPath.State.UP, PeerPath.Way.DIRECT, List.of(), List.of(), 0, PeerPath.Course.PLAIN);
+            new PeerPath(
+                    "edge2",
+                    PeerPath.State.UP,
+                    PeerPath.Way.DIRECT,
+                    List.of(),
+                    List.of(),
+                    0,
+                    PeerPath.Course.PLAIN);
 
     private final PathMtus sizes = new PathMtus();
 

@@ -171,7 +171,15 @@ class NodeMetricsTest {
             var state = i == 0 ? PeerPath.State.DOWN : PeerPath.State.UP;
             var health = i == 0 ? Health.DEAD : Health.CARRIES;
             paths.put(
-                    peer, new PeerPath(peer, state, PeerPath.Way.DIRECT, List.of(), List.of(), 0, PeerPath.Course.PLAIN));
+                    peer,
+                    new PeerPath(
+                            peer,
+                            state,
+                            PeerPath.Way.DIRECT,
+                            List.of(),
+                            List.of(),
+                            0,
+                            PeerPath.Course.PLAIN));
             healths.put(peer, new PeerHealth(peer, health, 1, null));
         }
         var fabric = new SmallFabric("127.0.87.0/24", 1);

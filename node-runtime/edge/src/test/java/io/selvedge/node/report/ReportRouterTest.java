@@ -110,9 +110,7 @@ class ReportRouterTest {
 
     @Test
     void whomItWouldHearIsNotCutOffByTheKernel() {
-        SenderLimitTest.assertLoose(
-                FloodLimits.NFT_REPORTS,
-                FloodLimits.CLOUD_REPORT_BYTES);
+        SenderLimitTest.assertLoose(FloodLimits.NFT_REPORTS, FloodLimits.CLOUD_REPORT_BYTES);
     }
 
     private static Bytes hello(Signer signer) {

@@ -25,9 +25,15 @@ class FloodDetectorTest {
     void anEdgeThatSendsAllItMayIsNoFlood() {
         IntStream.range(0, DELAY_SECONDS * FloodLimits.PEAK_SEND.tokens())
                 .forEach(_ -> talkers.gossiped(SENDER, Instant.EPOCH));
-        send(FloodLimits.PEAK_SEND.tokens(), FloodLimits.GOSSIP_SEND.burst() / FloodLimits.PEAK_SEND.tokens() - 1, talkers::gossiped);
+        send(
+                FloodLimits.PEAK_SEND.tokens(),
+                FloodLimits.GOSSIP_SEND.burst() / FloodLimits.PEAK_SEND.tokens() - 1,
+                talkers::gossiped);
         send(FloodLimits.GOSSIP_SEND.tokens(), 3_600, talkers::gossiped);
-        send(FloodLimits.PEAK_SEND.tokens(), FloodLimits.GOSSIP_SEND.burst() / FloodLimits.PEAK_SEND.tokens(), talkers::reported);
+        send(
+                FloodLimits.PEAK_SEND.tokens(),
+                FloodLimits.GOSSIP_SEND.burst() / FloodLimits.PEAK_SEND.tokens(),
+                talkers::reported);
         send(FloodLimits.REPORT_SEND.tokens(), 3_600, talkers::reported);
 
         assertThat(talkers.take()).isEmpty();
